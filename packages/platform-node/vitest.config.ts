@@ -1,5 +1,10 @@
 import { testsWith } from '@smalti/config/vitest';
 
 export default testsWith({
-  mocking: ['test/failed-sync.test.ts', 'test/synced-writer.test.ts', 'test/other-systems.test.ts'],
+  mocking: [
+    'test/descriptor-pool.test.ts',
+    'test/failed-sync.test.ts',
+    'test/synced-writer.test.ts',
+    'test/other-systems.test.ts',
+  ],
 });

@@ -74,6 +74,11 @@ export interface DiskFile {
   /** Shortens the file, or extends it sparsely. */
   truncate(length: number, done: DiskCallback): void;
   size(done: DiskCallback<number>): void;
+  /**
+   * Lets the disk close the file's descriptor between reads, so that many files can stay open. No change may be in flight. Afterwards the
+   * caller uses only `readAt`, `readNow` and `close`, and does not read the file once it is renamed or unlinked.
+   */
+  park?(): void;
   close(done: DiskCallback): void;
 }
 

@@ -56,6 +56,7 @@ export class StartWatch {
         return file.path;
       },
       ...(file.readNow && { readNow: file.readNow.bind(file) }),
+      ...(file.park && { park: file.park.bind(file) }),
       readAt: (offset, length, done) => file.readAt(offset, length, this.track(done)),
       writeAt: (offset, bytes, done) => file.writeAt(offset, bytes, this.track(done)),
       writeAndSync: (offset, bytes, done) => file.writeAndSync(offset, bytes, this.track(done)),

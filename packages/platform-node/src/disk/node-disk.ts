@@ -11,6 +11,7 @@ import {
   type OpenMode,
   SmaltiError,
 } from '@smalti/core';
+import { DescriptorPool } from './descriptor-pool.ts';
 import { isLockFile, lockDirectory } from './directory-lock.ts';
 import { toDiskError, toSyncError } from './disk-errors.ts';
 import { warnIfExposed } from './exposed-files.ts';
@@ -75,6 +76,7 @@ class NodeDisk implements Disk {
   readonly #syncMode: SyncMode;
   /** The flag with which existing files are opened. */
   readonly #openFlag: 'r' | 'r+';
+  readonly #pool = new DescriptorPool();
 
   constructor(location: string, mode: SyncMode, existing: 'r' | 'r+') {
     this.location = location;
@@ -87,7 +89,7 @@ class NodeDisk implements Disk {
     retryTemporaryErrors<number>(
       (opened) => fs.open(at, mode === 'create' ? 'wx+' : this.#openFlag, PRIVATE_FILE, opened),
       (error, descriptor) => {
-        if (error === null) done(null, new NodeFile(path, descriptor, this.#syncMode));
+        if (error === null) done(null, new NodeFile(path, at, descriptor, this.#syncMode, this.#pool));
         else done(toDiskError(error, path), undefined as unknown as DiskFile);
       },
     );

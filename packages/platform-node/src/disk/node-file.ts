@@ -1,5 +1,6 @@
 import * as fs from 'node:fs';
-import { type DiskCallback, DiskError, type DiskFile } from '@smalti/core';
+import { type DiskCallback, DiskError, type DiskFile, invariant } from '@smalti/core';
+import type { DescriptorPool, ParkedFile } from './descriptor-pool.ts';
 import { isResourceError, toDiskError, toSyncError } from './disk-errors.ts';
 import { retryTemporaryErrors } from './retry.ts';
 import { SyncedWriter } from './synced-writer.ts';
@@ -12,10 +13,15 @@ const ZEROS = new Uint8Array(1024 * 1024);
 /** An open file. Calls run in the libuv thread pool, except for inline syncs and `readNow`. */
 export class NodeFile implements DiskFile {
   readonly path: string;
+  readonly #location: string;
+  /** Once the file is parked, the pool may close this descriptor, and its number may belong to another file. */
   readonly #descriptor: number;
+  readonly #pool: DescriptorPool;
+  #parked: ParkedFile | null = null;
   readonly #syncMode: SyncMode;
   #inFlight = 0;
-  #pendingClose: (() => void) | null = null;
+  /** Parks or closes the file once no call is in flight. */
+  #whenIdle: (() => void) | null = null;
   #isClosed = false;
   #syncError: DiskError | null = null;
   /** Incremented at the start and at the end of every change that a later sync must cover. */
@@ -24,9 +30,11 @@ export class NodeFile implements DiskFile {
   #syncedChangeCount = -1;
   readonly #syncedWriter: SyncedWriter;
 
-  constructor(path: string, descriptor: number, mode: SyncMode) {
+  constructor(path: string, location: string, descriptor: number, mode: SyncMode, pool: DescriptorPool) {
     this.path = path;
+    this.#location = location;
     this.#descriptor = descriptor;
+    this.#pool = pool;
     this.#syncMode = mode;
     this.#syncedWriter = new SyncedWriter(descriptor);
   }
@@ -37,12 +45,28 @@ export class NodeFile implements DiskFile {
   }
 
   readAt(offset: number, length: number, done: DiskCallback<Uint8Array>): void {
-    const finished = this.#beginOperation(done);
+    const finished = this.#beginOperation(done, true);
     if (finished === null) return;
+    const parked = this.#parked;
+    if (parked === null) {
+      this.#read(this.#descriptor, offset, length, finished);
+      return;
+    }
+    const released: DiskCallback<Uint8Array> = (error, bytes) => {
+      this.#pool.release(parked);
+      finished(error, bytes);
+    };
+    this.#pool.acquire(parked, (error, descriptor) => {
+      if (error === null) this.#read(descriptor, offset, length, released);
+      else released(toDiskError(error, this.path), new Uint8Array(0));
+    });
+  }
+
+  #read(descriptor: number, offset: number, length: number, finished: DiskCallback<Uint8Array>): void {
     const bytes = new Uint8Array(length);
     const read = (at: number): void => {
       retryTemporaryErrors<number>(
-        (done) => fs.read(this.#descriptor, bytes, at, length - at, offset + at, done),
+        (done) => fs.read(descriptor, bytes, at, length - at, offset + at, done),
         (error, count) => {
           if (error !== null) finished(toDiskError(error, this.path), bytes);
           else if (count === 0 || at + count === length) finished(null, bytes.subarray(0, at + count));
@@ -57,8 +81,9 @@ export class NodeFile implements DiskFile {
     if (this.#isClosed) throw this.#closedError();
     const bytes = new Uint8Array(length);
     try {
+      const descriptor = this.#parked === null ? this.#descriptor : this.#pool.acquireNow(this.#parked);
       for (let at = 0; at < length; ) {
-        const count = fs.readSync(this.#descriptor, bytes, at, length - at, offset + at);
+        const count = fs.readSync(descriptor, bytes, at, length - at, offset + at);
         if (count === 0) return bytes.subarray(0, at);
         at += count;
       }
@@ -124,6 +149,15 @@ export class NodeFile implements DiskFile {
     fs.fstat(this.#descriptor, (error, stats) => finished(this.#mapError(error), stats?.size ?? 0));
   }
 
+  park(): void {
+    if (this.#isClosed || this.#whenIdle !== null) return;
+    this.#whenIdle = () => {
+      this.#parked ??= this.#pool.add(this.#location, this.#descriptor);
+    };
+    const finished = this.#beginOperation<void>(() => {});
+    this.#syncedWriter.close(() => finished?.(null));
+  }
+
   /** Closes the file after all calls in flight have completed. A descriptor closed too early could be reused for another file. */
   close(done: DiskCallback): void {
     if (this.#isClosed) {
@@ -131,22 +165,26 @@ export class NodeFile implements DiskFile {
       return;
     }
     this.#isClosed = true;
-    const close = (): void =>
-      this.#syncedWriter.close(() => fs.close(this.#descriptor, (error) => done(this.#mapError(error))));
+    const close = (): void => {
+      const descriptor = this.#parked === null ? this.#descriptor : this.#pool.remove(this.#parked);
+      if (descriptor === null) setImmediate(() => done(null));
+      else this.#syncedWriter.close(() => fs.close(descriptor, (error) => done(this.#mapError(error))));
+    };
     if (this.#inFlight === 0) close();
-    else this.#pendingClose = close;
+    else this.#whenIdle = close;
   }
 
   /** Registers an operation and returns its wrapped callback. If the file is closed, fails `done` and returns null. */
-  #beginOperation<T>(done: DiskCallback<T>): DiskCallback<T> | null {
+  #beginOperation<T>(done: DiskCallback<T>, isRead = false): DiskCallback<T> | null {
     if (this.#isClosed) {
       setImmediate(() => done(this.#closedError(), undefined as T));
       return null;
     }
+    invariant(isRead || this.#parked === null, 'a parked file is only read or closed');
     this.#inFlight += 1;
     return (error, value) => {
       this.#inFlight -= 1;
-      if (this.#inFlight === 0) this.#pendingClose?.();
+      if (this.#inFlight === 0) this.#whenIdle?.();
       done(error, value);
     };
   }

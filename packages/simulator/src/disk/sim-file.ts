@@ -9,6 +9,7 @@ export class SimFile implements DiskFile {
   readonly #user: DiskUser;
   readonly #content: SectorFile;
   #closed = false;
+  #isParked = false;
 
   constructor(disk: SimDisk, user: DiskUser, path: string, content: SectorFile) {
     this.#disk = disk;
@@ -42,14 +43,14 @@ export class SimFile implements DiskFile {
 
   readAt(offset: number, length: number, done: DiskCallback<Uint8Array>): void {
     checkRange(offset, length);
-    const effect = (): Uint8Array => this.#content.read(offset, length);
+    const effect = (): Uint8Array => this.#read(offset, length);
     this.#submit({ kind: 'read', path: this.path, offset, length, effect }, done);
   }
 
   readNow(offset: number, length: number): Uint8Array {
     checkRange(offset, length);
     if (this.#closed) throw this.#closedError('read');
-    const effect = (): Uint8Array => this.#content.read(offset, length);
+    const effect = (): Uint8Array => this.#read(offset, length);
     return this.#disk.readNow(this.#user, { kind: 'read', path: this.path, offset, length, effect });
   }
 
@@ -89,6 +90,11 @@ export class SimFile implements DiskFile {
     this.#submit({ kind: 'size', path: this.path, effect: () => this.#content.length }, done);
   }
 
+  /** Behaves like a disk that opens a parked file again for every read. */
+  park(): void {
+    this.#isParked = true;
+  }
+
   close(done: DiskCallback): void {
     const effect = (): void => {
       this.#disk.closed(this.#content, this.#user);
@@ -97,7 +103,13 @@ export class SimFile implements DiskFile {
     this.#closed = true;
   }
 
+  #read(offset: number, length: number): Uint8Array {
+    return (this.#isParked ? this.#disk.names.file(this.path) : this.#content).read(offset, length);
+  }
+
   #submit<T>(submission: Submission<T>, done: DiskCallback<T>): void {
+    if (this.#isParked && submission.kind !== 'read' && submission.kind !== 'close')
+      invariant(false, `${submission.kind} after ${this.path} was parked`);
     if (this.#closed) {
       const error = this.#closedError(submission.kind);
       this.#user.post(0, 'closed', () => done(error, undefined as T));

@@ -25,6 +25,7 @@ function withRelativePath(file: DiskFile, path: string): DiskFile {
     writeAt: (offset, bytes, done) => file.writeAt(offset, bytes, done),
     readAt: (offset, length, done) => file.readAt(offset, length, done),
     ...(file.readNow === undefined ? {} : { readNow: file.readNow.bind(file) }),
+    ...(file.park === undefined ? {} : { park: file.park.bind(file) }),
     sync: (done) => file.sync(done),
     writeAndSync: (offset, bytes, done) => file.writeAndSync(offset, bytes, done),
     allocate: (length, done) => file.allocate(length, done),
