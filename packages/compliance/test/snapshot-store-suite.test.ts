@@ -110,6 +110,12 @@ class ReturnsDamagedNow extends BrokenStore {
   }
 }
 
+class TakesPresentForWhole extends BrokenStore {
+  hasTree(name: ChunkName): boolean {
+    return this.has(name);
+  }
+}
+
 class ReusesReadBuffer extends BrokenStore {
   readonly #buffer = new Uint8Array(65_536);
 
@@ -241,6 +247,8 @@ describe('the snapshot store suite', () => {
     ['returns its own buffers', ReturnsOwnBuffer, 'own-copies'],
     ['returns damaged chunks from getNow', ReturnsDamagedNow, 'get-now-damage'],
     ['answers getNow after it was closed', ReturnsDamagedNow, 'get-now'],
+    ['takes a stored root for a whole tree', TakesPresentForWhole, 'has-tree'],
+    ['takes a damaged tree for a whole one', TakesPresentForWhole, 'has-tree-damage'],
     ['reuses the buffer of getNow', ReusesReadBuffer, 'get-now-stable'],
     ['hides chunks from getNow during a drop', HidesChunksDuringDrop, 'get-now-collection'],
     ['trusts any chunk name', TrustsNames, 'put-misnamed'],

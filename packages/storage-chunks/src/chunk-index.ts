@@ -1,6 +1,7 @@
 import type { ChunkName } from '@smalti/core';
 import { ChunkTable, type Row } from './chunk-table.ts';
 import type { Pack } from './files/pack.ts';
+import { forEachListed, type ListedBatch } from './format/index-file.ts';
 
 export type { Row } from './chunk-table.ts';
 
@@ -40,8 +41,13 @@ export class ChunkIndex {
   readonly #rewrittenChunks = new Set<ChunkName>();
   /** A logical clock that orders puts. It must stay below 2^32, which allows for a petabyte of puts. */
   clock = 1;
-  /** Incremented when a chunk is lost or becomes unreadable, or a collection round starts, which invalidates all findings that a subtree is complete. */
+  /** Incremented when a chunk is lost or becomes unreadable, or a collection round starts. */
   generation = 1;
+  /**
+   * A subtree that was found complete in this generation or a later one is still complete: each chunk in it is indexed, is not known to be
+   * unreadable, and has a generation at least as high as its parent's. It is at most `generation`, and is raised before any chunk leaves the index.
+   */
+  wholeSince = 1;
 
   has(name: ChunkName): boolean {
     return this.find(name) !== null;
@@ -55,22 +61,34 @@ export class ChunkIndex {
     const row = this.find(name);
     const pack = row === null ? null : this.packOf(row);
     if (row === null || pack === null) return null;
-    return { pack, at: this.#table.get(row, OFFSET_COLUMN), length: this.lengthOf(row) };
+    return { pack, at: this.offsetOf(row), length: this.lengthOf(row) };
   }
 
-  /** Records the location of a durable chunk. `isUnread` is true if only an index file shows that the chunk is there. */
-  set(name: ChunkName, pack: Pack, at: number, length: number, isUnread = false): void {
+  /** Records the location of a durable, intact chunk. */
+  set(name: ChunkName, pack: Pack, at: number, length: number): void {
     const found = this.find(name);
     if (found !== null && this.isUnreadable(found)) this.#rewrittenChunks.add(name);
     if (found !== null) this.#detachFromPack(found);
-    const row = found ?? this.#table.add(name);
+    this.#place(found ?? this.#table.add(name), pack, at, length, CopyState.intact);
+  }
+
+  /** Records the chunks of a batch that only an index file shows. A start enters millions, so no string or object is made for one. */
+  setListed(batch: ListedBatch, pack: Pack): void {
+    forEachListed(batch.chunks, (name, at, length) => {
+      const found = this.#table.findWords(name);
+      if (found !== null) this.#detachFromPack(found);
+      this.#place(found ?? this.#table.addWords(name), pack, batch.at + at, length, CopyState.unread);
+    });
+  }
+
+  #place(row: Row, pack: Pack, at: number, length: number, copyState: number): void {
+    if (pack.chunks === 0) this.#packs.set(pack.number, pack);
     pack.chunks += 1;
-    this.#packs.set(pack.number, pack);
     this.#table.set(row, PACK_COLUMN, pack.number);
     this.#table.set(row, OFFSET_COLUMN, at);
     this.#table.set(row, LENGTH_COLUMN, length);
     this.#table.set(row, TOUCHED_COLUMN, this.clock);
-    this.#table.set(row, COPY_STATE_COLUMN, isUnread ? CopyState.unread : CopyState.intact);
+    this.#table.set(row, COPY_STATE_COLUMN, copyState);
   }
 
   /** Returns true if a chunk is unreadable, or is known only from an index file, so that later damage has gone unnoticed. */
@@ -107,12 +125,17 @@ export class ChunkIndex {
     this.#table.set(row, TOUCHED_COLUMN, this.clock);
   }
 
-  /** Removes a damaged chunk. Does nothing if the chunk has moved meanwhile. */
-  removeDamaged(name: ChunkName, place: ChunkLocation): void {
+  /**
+   * Removes a damaged chunk. Does nothing if the chunk has moved meanwhile.
+   *
+   * @param isPackLost also removes the other chunks of its pack, so that one repair fetches them all.
+   */
+  removeDamaged(name: ChunkName, place: ChunkLocation, isPackLost: boolean): void {
     const row = this.#rowAt(name, place);
     if (row === null) return;
-    this.forget(row);
-    this.generation += 1;
+    this.#recordLoss();
+    for (const lost of isPackLost ? this.rows() : [row])
+      if (this.packOf(lost) === place.pack) this.forget(lost);
     place.pack.damagedIn = this.generation;
     this.onDamage();
   }
@@ -122,21 +145,25 @@ export class ChunkIndex {
     const row = this.#rowAt(name, place);
     if (row === null || this.isUnreadable(row)) return false;
     this.#table.set(row, COPY_STATE_COLUMN, CopyState.unreadable);
-    this.generation += 1;
+    this.#recordLoss();
     return true;
+  }
+
+  /** The parents of a chunk are unknown, so no subtree counts as complete after a loss. */
+  #recordLoss(): void {
+    this.generation += 1;
+    this.wholeSince = /* mark: loss-ends-whole */ this.generation;
   }
 
   #rowAt(name: ChunkName, { pack, at }: ChunkLocation): Row | null {
     const row = this.find(name);
-    return row !== null && this.packOf(row) === pack && this.#table.get(row, OFFSET_COLUMN) === at
-      ? row
-      : null;
+    return row !== null && this.packOf(row) === pack && this.offsetOf(row) === at ? row : null;
   }
 
-  /** Returns true if the chunk's subtree was found complete in `generation`. */
+  /** Returns true if the chunk's subtree was found complete in `generation` or later. */
   isComplete(name: ChunkName, generation: number): boolean {
     const row = this.find(name);
-    return row !== null && this.#table.get(row, COMPLETE_IN_COLUMN) === generation;
+    return row !== null && this.completeIn(row) >= generation;
   }
 
   /** Iterates over the rows in use. Rows added or removed during the iteration may or may not be included. */
@@ -151,6 +178,10 @@ export class ChunkIndex {
   /** Returns the pack that holds a row's chunk, or null if the row is unused. */
   packOf(row: Row): Pack | null {
     return this.#packs.get(this.#table.get(row, PACK_COLUMN)) ?? null;
+  }
+
+  offsetOf(row: Row): number {
+    return this.#table.get(row, OFFSET_COLUMN);
   }
 
   lengthOf(row: Row): number {
@@ -168,7 +199,7 @@ export class ChunkIndex {
 
   /** Records that the chunk's subtree is complete in `generation`. */
   setComplete(row: Row, generation: number): void {
-    this.#table.set(row, COMPLETE_IN_COLUMN, generation);
+    this.#table.set(row, COMPLETE_IN_COLUMN, Math.max(this.completeIn(row), generation));
   }
 
   /** Removes a chunk from the index. The chunk must be either damaged, or garbage that no live chunk references. */

@@ -13,6 +13,7 @@ import {
 } from '@smalti/core';
 import { release, run, type Steps, syncDirectory } from '@smalti/core/steps';
 import type { ChunkIndex } from './chunk-index.ts';
+import { CollectionSchedule } from './collection-schedule.ts';
 import { Collector } from './collector.ts';
 import { closedError, incompleteCheckpoint } from './errors.ts';
 import type { Environment } from './files/environment.ts';
@@ -53,6 +54,7 @@ export class ChunkStore implements SnapshotStore {
   readonly #deps: ChunkStoreDeps;
   readonly #journal: Journal;
   readonly #leases: Leases;
+  readonly #schedule: CollectionSchedule;
   readonly #collector: Collector;
   readonly #rescanner: Rescanner;
   #manifests: readonly Manifest[];
@@ -70,9 +72,18 @@ export class ChunkStore implements SnapshotStore {
     this.#deps = deps;
     this.#unreadableManifests = unreadable;
     this.#manifests = [...manifests].sort((a, b) => a.anchor.index - b.anchor.index);
-    this.#journal = new Journal(env, index, files);
+    this.#schedule = new CollectionSchedule({
+      clock: env.clock,
+      options: env.options,
+      storedBytes: () => files.storedBytes,
+      checkpointBytes: () => Math.max(0, ...this.#manifests.map(({ bytes }) => bytes)),
+      runRound: (done) => this.#collector.runRound(done),
+    });
+    this.#journal = new Journal(env, index, files, this.#schedule);
     if (deps.canReadNow) this.getNow = (name) => (this.#journal.fault === null ? files.getNow(name) : null);
-    this.#leases = new Leases(env.clock, index, () => this.#collector.wake());
+    this.#leases = new Leases(env.clock, index, (leased) => {
+      if (!this.#manifests.some(({ root }) => root === leased)) this.#schedule.wake();
+    });
     const roots = (): ChunkName[] | null =>
       this.#unreadableManifests.length > 0 || this.#unsyncedManifest !== null
         ? null
@@ -83,11 +94,12 @@ export class ChunkStore implements SnapshotStore {
       files,
       journal: this.#journal,
       leases: this.#leases,
+      schedule: this.#schedule,
       roots,
     });
-    this.#rescanner = new Rescanner(deps, this.#journal, () => this.#collector.wake());
+    this.#rescanner = new Rescanner(deps, this.#journal, () => this.#schedule.wakeUrgently());
     // An earlier process may have left garbage from unfinished work.
-    this.#collector.wake();
+    this.#schedule.wakeUrgently();
   }
 
   manifests(): readonly Manifest[] {
@@ -96,6 +108,11 @@ export class ChunkStore implements SnapshotStore {
 
   has(name: ChunkName): boolean {
     return this.#deps.index.has(name);
+  }
+
+  hasTree(name: ChunkName): boolean {
+    const { index } = this.#deps;
+    return index.isComplete(name, /* mark: present-is-whole */ index.wholeSince);
   }
 
   get(name: ChunkName, done: StoreCallback<Uint8Array | null>): void {
@@ -111,9 +128,9 @@ export class ChunkStore implements SnapshotStore {
     this.#journal.put(new Map(chunks), done);
   }
 
-  commit(manifest: Manifest, done: StoreCallback): void {
+  commit(manifest: Manifest, done: StoreCallback, onProgress?: () => void): void {
     const kept = { ...manifest };
-    this.#journal.submit(() => this.#commit(kept), done);
+    this.#journal.submit(() => this.#commit(kept, onProgress), done);
   }
 
   drop(anchor: Cursor, done: StoreCallback): void {
@@ -123,6 +140,10 @@ export class ChunkStore implements SnapshotStore {
   lease(root: ChunkName | null, untilMs: number): SnapshotLease {
     if (root !== null) this.#collector.protect(root);
     return this.#leases.take(root, untilMs);
+  }
+
+  collectNow(): void {
+    this.#schedule.recordDiskFull();
   }
 
   onDamage(listener: () => void): void {
@@ -140,21 +161,26 @@ export class ChunkStore implements SnapshotStore {
       return;
     }
     this.#isClosed = true;
+    this.#schedule.stop();
+    this.#leases.stop();
     this.#collector.stop();
     this.#rescanner.stop();
     this.#journal.close(() => run(this.#releaseResources(), () => env.scheduler.endOfTurn(() => done(null))));
   }
 
-  *#commit(manifest: Manifest): Steps<void> {
+  *#commit(manifest: Manifest, onProgress?: () => void): Steps<void> {
     const { env, index } = this.#deps;
     const { disk, hasher } = env;
     yield* this.#syncManifest();
-    // This also marks the checkpoint's chunks as live for a garbage collection round that is in progress.
-    const incomplete = yield* markTree(this.#deps, manifest.root);
+    // This also marks the checkpoint's chunks as live for a garbage collection round that has begun to sweep.
+    const incomplete = yield* markTree(this.#deps, manifest.root, {
+      generation: index.wholeSince,
+      onProgress,
+    });
     if (incomplete !== null) {
-      const unreadable = incomplete.rows
-        .filter((row) => index.packOf(row) !== null && index.isUnreadable(row))
-        .map((row) => index.nameOf(row));
+      const unreadable: ChunkName[] = [];
+      for (const row of incomplete.rows)
+        if (index.packOf(row) !== null && index.isUnreadable(row)) unreadable.push(index.nameOf(row));
       throw incompleteCheckpoint(manifest.anchor, incomplete.chunk, incomplete.why, unreadable);
     }
     const path = manifestPath(manifest.anchor.index);
@@ -172,7 +198,7 @@ export class ChunkStore implements SnapshotStore {
     const others = this.#manifests.filter(({ anchor }) => anchor.index !== manifest.anchor.index);
     this.#manifests = [...others, manifest].sort((a, b) => a.anchor.index - b.anchor.index);
     this.#unreadableManifests = this.#unreadableManifests.filter((index) => index !== manifest.anchor.index);
-    this.#collector.wake();
+    this.#schedule.wake();
   }
 
   *#dropCheckpoint(anchor: Cursor): Steps<void> {
@@ -189,7 +215,7 @@ export class ChunkStore implements SnapshotStore {
     yield* syncDirectory(disk);
     this.#manifests = kept;
     this.#unreadableManifests = this.#unreadableManifests.filter((index) => !outlived.includes(index));
-    this.#collector.wake();
+    this.#schedule.wake();
   }
 
   *#releaseResources(): Steps<void> {

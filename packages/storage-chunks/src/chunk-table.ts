@@ -14,6 +14,38 @@ const NO_SLOTS = new Uint32Array(1);
 /** A handle for a chunk's data. It is valid until the chunk is removed, and is then reused. */
 export type Row = number;
 
+/** A chunk's name as {@link NAME_WORDS} big-endian integers. */
+export type NameWords = Uint32Array;
+
+/** A list that takes four bytes for each row, outside the V8 heap, and copies nothing when it grows. */
+export class RowList {
+  readonly #blocks: Uint32Array[] = [];
+  #length = 0;
+
+  get length(): number {
+    return this.#length;
+  }
+
+  /** Returns the row at a position below `length`. */
+  get(at: number): Row {
+    return (this.#blocks[at >>> SLAB_BITS] as Uint32Array)[at & (SLAB_ROWS - 1)] as Row;
+  }
+
+  push(row: Row): void {
+    const at = this.#length++;
+    if (at >>> SLAB_BITS === this.#blocks.length) this.#blocks.push(new Uint32Array(SLAB_ROWS));
+    (this.#blocks[at >>> SLAB_BITS] as Uint32Array)[at & (SLAB_ROWS - 1)] = row;
+  }
+
+  pop(): Row | undefined {
+    return this.#length === 0 ? undefined : this.get(--this.#length);
+  }
+
+  *[Symbol.iterator](): IterableIterator<Row> {
+    for (let at = 0; at < this.#length; at++) yield this.get(at);
+  }
+}
+
 /**
  * A compact hash table from chunk names to a few unsigned 32-bit integers. A large state has millions of chunks, and an object and
  * a string for each would take four times the memory. Here a chunk takes one row in a slab of integers, plus about eight bytes for
@@ -28,7 +60,9 @@ export class ChunkTable {
   /** Each slot holds its row number plus one, or 0 if it is empty. */
   readonly #shards: Uint32Array[] = Array.from({ length: 1 << SHARD_BITS }, () => NO_SLOTS);
   readonly #shardSizes = new Uint32Array(1 << SHARD_BITS);
-  readonly #freeRows: Row[] = [];
+  readonly #freeRows = new RowList();
+  /** The name that was parsed last. */
+  readonly #parsed: NameWords = new Uint32Array(NAME_WORDS);
   #rowCount = 0;
 
   /** @param columns the number of integers stored with each chunk. */
@@ -42,7 +76,11 @@ export class ChunkTable {
   }
 
   find(name: ChunkName): Row | null {
-    const head = parseWord(name, 0);
+    return parseName(name, this.#parsed) ? this.findWords(this.#parsed) : null;
+  }
+
+  findWords(name: NameWords): Row | null {
+    const head = name[0] as number;
     const slots = this.#shards[shardOf(head)] as Uint32Array;
     const mask = slots.length - 1;
     for (let slot = head & mask; ; slot = (slot + 1) & mask) {
@@ -54,11 +92,16 @@ export class ChunkTable {
 
   /** Adds a name that is not in the table yet, with all columns set to 0. */
   add(name: ChunkName): Row {
+    parseName(name, this.#parsed);
+    return this.addWords(this.#parsed);
+  }
+
+  addWords(name: NameWords): Row {
     const row = this.#freeRows.pop() ?? this.#newRow();
     const slab = this.#slabs[row >>> SLAB_BITS] as Uint32Array;
     const from = (row & (SLAB_ROWS - 1)) * this.#wordsPerRow;
-    slab.fill(0, from, from + this.#wordsPerRow);
-    for (let i = 0; i < NAME_WORDS; i++) slab[from + i] = parseWord(name, i);
+    for (let i = 0; i < NAME_WORDS; i++) slab[from + i] = name[i] as number;
+    for (let i = NAME_WORDS; i < this.#wordsPerRow; i++) slab[from + i] = 0;
     const shard = shardOf(this.#readWord(row, 0));
     const size = (this.#shardSizes[shard] as number) + 1;
     this.#shardSizes[shard] = size;
@@ -121,9 +164,9 @@ export class ChunkTable {
     return slab[(row & (SLAB_ROWS - 1)) * this.#wordsPerRow + at] as number;
   }
 
-  #hasName(row: Row, name: ChunkName): boolean {
-    for (let i = 1; i < NAME_WORDS; i++) if (this.#readWord(row, i) !== parseWord(name, i)) return false;
-    return name.length === NAME_DIGITS;
+  #hasName(row: Row, name: NameWords): boolean {
+    for (let i = 1; i < NAME_WORDS; i++) if (this.#readWord(row, i) !== name[i]) return false;
+    return true;
   }
 
   #insertRow(slots: Uint32Array, row: Row): void {
@@ -148,15 +191,18 @@ const HEX_VALUES = Int8Array.from({ length: 128 }, (_, code) =>
   '0123456789abcdef'.indexOf(String.fromCharCode(code)),
 );
 
-/** Parses one group of eight hex digits of a name. Returns -1 if they are invalid. */
-function parseWord(name: ChunkName, word: number): number {
-  const from = WORD_DIGITS * word;
-  let value = 0;
+/** Parses a name into `words`. Returns false if the name is invalid. */
+function parseName(name: ChunkName, words: NameWords): boolean {
+  if (name.length !== NAME_DIGITS) return false;
   let all = 0;
-  for (let at = from; at < from + WORD_DIGITS; at++) {
-    const digit = HEX_VALUES[name.charCodeAt(at)] ?? -1;
-    value = (value << 4) | digit;
-    all |= digit;
+  for (let word = 0, at = 0; word < NAME_WORDS; word++) {
+    let value = 0;
+    for (const end = at + WORD_DIGITS; at < end; at++) {
+      const digit = HEX_VALUES[name.charCodeAt(at)] ?? -1;
+      value = (value << 4) | digit;
+      all |= digit;
+    }
+    words[word] = value;
   }
-  return all < 0 ? -1 : value >>> 0;
+  return all >= 0;
 }

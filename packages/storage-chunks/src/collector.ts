@@ -1,7 +1,9 @@
-import { backoffMs, type ChunkName } from '@smalti/core';
+import { type ChunkName, invariant } from '@smalti/core';
 import { isNameOf } from '@smalti/core/checkpoint';
 import { call, run, type Steps, TimeSlice, yieldToForeground } from '@smalti/core/steps';
 import type { ChunkIndex, Row } from './chunk-index.ts';
+import { RowList } from './chunk-table.ts';
+import type { CollectionSchedule, RoundResult } from './collection-schedule.ts';
 import { closedError } from './errors.ts';
 import { type Environment, TURN_MS } from './files/environment.ts';
 import type { Pack } from './files/pack.ts';
@@ -15,11 +17,6 @@ import { type IncompleteTree, markTree, type Pause } from './tree-marker.ts';
 const MAX_ROWS_PER_TURN = 5000;
 /** The number of index rows removed in one journal job. */
 const ROWS_PER_REMOVAL = 512;
-const DAY_MS = 86_400_000;
-/** The delay before retrying a collection round that ran out of disk space. */
-const FULL_MS = 10_000;
-/** A round that meets unreadable chunks is repeated after a pause that doubles from `FULL_MS` up to this many milliseconds. */
-const MAX_RETRY_MS = 300_000;
 /** The bytes copied in one journal job. Puts wait while a job runs. */
 const COPY_BYTES = 256 * 1024;
 
@@ -30,6 +27,7 @@ export interface CollectorDeps {
   readonly files: PackFiles;
   readonly journal: Journal;
   readonly leases: Leases;
+  readonly schedule: CollectionSchedule;
   /** Returns the roots of all manifests, or null while some are unknown. */
   readonly roots: () => readonly ChunkName[] | null;
 }
@@ -42,8 +40,8 @@ interface Round {
 
 /** The live and dead chunks of a pack. */
 interface PackUsage {
-  readonly unneeded: Row[];
-  readonly needed: Row[];
+  readonly unneeded: RowList;
+  readonly needed: RowList;
   /** The size that the live chunks would take if they were rewritten as a single batch. */
   neededBytes: number;
 }
@@ -54,36 +52,28 @@ interface PackUsage {
  *
  * Commits and leases do not interrupt a round, so it finishes however frequent they are. The invariant is that every chunk of a manifest
  * or a leased tree is marked or touched in this round before any chunk is removed from the index. Chunks are removed only in journal
- * jobs, which exclude commits. A commit marks its own tree, and each such job first marks the trees of new leases.
+ * jobs, which exclude commits. Each such job first marks the trees of new leases.
+ *
+ * A commit during the mark phase relies on earlier rounds, so that it stays cheap, and marks nothing. The phase therefore ends with a
+ * journal job that marks the manifests of that moment and raises `ChunkIndex.wholeSince`. From then on, a commit marks its own tree.
  */
 export class Collector {
   readonly #deps: CollectorDeps;
   /** The leased roots that the current round has not marked yet. */
   #unmarkedRoots = new Set<ChunkName>();
-  /** No collection round starts before this time. */
-  readonly #notBefore: number;
-  #isRoundWanted = false;
+  /** The roots of which the current round has visited every stored chunk. An incomplete tree gets no marks that would show this. */
+  readonly #walkedRoots = new Set<ChunkName>();
   /** True if a job of this collection round ran out of disk space. */
   #isDiskFull = false;
   /** The inner nodes whose loss has paused collection, with their bytes if a put has supplied them. */
   readonly #lostParents = new Map<ChunkName, Uint8Array | null>();
   /** The problems that the current round has met: an incomplete tree, a subtree that it cannot mark, and an I/O error. */
   #problems = { incomplete: false, unknown: false, unreadable: false };
-  #retries = 0;
   #isRunning = false;
   #isStopped = false;
-  #timer: { readonly due: number; cancel(): void } | null = null;
 
   constructor(deps: CollectorDeps) {
     this.#deps = deps;
-    const { clock, options } = deps.env;
-    this.#notBefore = clock.now() + options.graceMs;
-  }
-
-  /** Schedules a collection round, because some chunks may have become garbage. */
-  wake(): void {
-    this.#isRoundWanted = true;
-    this.#schedule(this.#deps.env.options.collectAfterMs);
   }
 
   /** Keeps the current round from collecting the tree of a new lease. */
@@ -97,53 +87,35 @@ export class Collector {
       const bytes = chunks.get(name);
       if (known !== null || bytes === undefined || !isNameOf(name, bytes, this.#deps.env.hasher)) continue;
       this.#lostParents.set(name, new Uint8Array(bytes));
-      this.wake();
+      this.#deps.schedule.wakeUrgently();
     }
   }
 
   stop(): void {
     this.#isStopped = true;
-    this.#timer?.cancel();
   }
 
-  /** Schedules a collection round in `afterMs`, unless an earlier one is already scheduled. */
-  #schedule(afterMs: number): void {
-    const { clock } = this.#deps.env;
-    const due = Math.max(clock.now() + afterMs, this.#notBefore);
-    if (this.#isStopped || this.#isRunning || (this.#timer !== null && this.#timer.due <= due)) return;
-    this.#timer?.cancel();
-    const timer = clock.setTimer(due - clock.now(), () => {
-      this.#timer = null;
-      if (this.#isStopped || this.#deps.journal.fault !== null) return;
-      this.#isRunning = true;
-      this.#isRoundWanted = false;
-      this.#problems = { incomplete: false, unknown: false, unreadable: false };
-      run(this.#collect(), () => this.#onRoundEnd());
-    });
-    this.#timer = { due, cancel: () => timer.cancel() };
-  }
-
-  #onRoundEnd(): void {
-    this.#isRunning = false;
-    const { env, leases } = this.#deps;
-    const { collectAfterMs } = env.options;
-    const { nextEnd } = leases;
-    const wasDiskFull = this.#isDiskFull;
+  /** Runs one round. Rounds must not overlap. */
+  runRound(done: (result: RoundResult) => void): void {
+    this.#isRunning = true;
     this.#isDiskFull = false;
-    if (wasDiskFull) this.#schedule(Math.max(collectAfterMs, FULL_MS));
-    if (this.#problems.unreadable) this.#schedule(backoffMs(FULL_MS, this.#retries++, MAX_RETRY_MS));
-    else this.#retries = 0;
-    if (this.#isRoundWanted) this.#schedule(collectAfterMs);
-    // Wait at most a day: a lease may never expire, and timers need not support longer delays.
-    else if (nextEnd !== null) {
-      this.#schedule(Math.min(DAY_MS, Math.max(collectAfterMs, nextEnd - env.clock.now())));
-    }
+    this.#problems = { incomplete: false, unknown: false, unreadable: false };
+    this.#walkedRoots.clear();
+    run(this.#collect(), (error, isFinished) => {
+      this.#isRunning = false;
+      done({
+        isFinished: error === null && isFinished === true,
+        wasDiskFull: this.#isDiskFull,
+        hadUnreadable: this.#problems.unreadable,
+      });
+    });
   }
 
-  *#collect(): Steps<void> {
+  /** Returns false if the round was given up. */
+  *#collect(): Steps<boolean> {
     const { files } = this.#deps;
     const round = yield* this.#mark();
-    if (round === null) return;
+    if (round === null) return false;
     const contents = yield* this.#measurePacks(round);
     const isHalfEmpty = ({ end }: Pack, { neededBytes }: PackUsage): boolean =>
       2 * (neededBytes === 0 ? 0 : roundUpToSector(HEAD_BYTES + neededBytes)) < end;
@@ -155,20 +127,22 @@ export class Collector {
     );
     // Seal all the packs to be emptied before copying, or chunks could be copied into a pack that is about to be emptied.
     for (const pack of emptied) files.seal(pack);
-    for (const [pack, content] of contents) {
-      if (this.#isStopped || this.#problems.unknown) return;
+    // The emptiest packs come first, because a full disk needs their space for the copies.
+    for (const [pack, content] of [...contents].sort(([, a], [, b]) => a.neededBytes - b.neededBytes)) {
+      if (this.#isStopped || this.#problems.unknown) return false;
       if (emptied.has(pack)) yield* this.#compactPack(pack, content, round);
-      else yield* this.#unindexDead(pack, content.unneeded, round);
+      else yield* this.#unindexDead(pack, [...content.unneeded], round);
     }
+    return !this.#problems.unknown;
   }
 
   /** Starts a round and marks the live chunks. Returns null if they could not all be determined. */
   *#mark(): Steps<Round | null> {
-    const { env, index, journal, roots, leases } = this.#deps;
+    const { index, journal, roots, leases } = this.#deps;
     index.clock += 1;
     // A lease without a root protects its chunks for the whole round, because a leased root may come to reference them meanwhile.
     const clock = Math.min(index.clock, leases.since);
-    // Start in a journal job, because a commit that is half done would mark its tree with the previous generation.
+    // Start in a journal job, because the roots are unknown while a commit is half done.
     let generation = 0;
     const kept = yield* call<readonly ChunkName[] | null>((done) => {
       let found: readonly ChunkName[] | null = null;
@@ -182,16 +156,35 @@ export class Collector {
     this.#unmarkedRoots = new Set(leases.roots);
     if (kept === null || this.#isStopped) return null;
     const pause: Pause = (workedMs, readBytes) => this.#pause(workedMs, readBytes);
+    yield* this.#markRoots(kept, pause);
+    // Catch up with the commits and leases since, so that little is left for the journal job, which is not paced.
+    if (!this.#problems.unknown) yield* this.#markRoots(/* mark: late-commits-paced */ roots() ?? [], pause);
+    if (this.#problems.unknown || !(yield* this.#runInJournal(() => this.#endMarking(generation))))
+      return null;
+    if (!this.#problems.incomplete) this.#lostParents.clear();
+    return this.#problems.unknown ? null : { clock, generation };
+  }
+
+  *#endMarking(generation: number): Steps<void> {
+    const { index, roots } = this.#deps;
+    const kept = /* mark: late-commits-are-marked */ roots();
+    if (kept === null) this.#problems.unknown = true;
+    else yield* this.#markRoots(kept);
+    if (this.#problems.unknown) return;
+    index.wholeSince = Math.max(index.wholeSince, /* mark: sweep-ends-whole */ generation);
+  }
+
+  /** Marks the trees of the manifests with the roots `kept`, and those of the leases that are not marked yet. */
+  *#markRoots(kept: readonly ChunkName[], pause?: Pause): Steps<void> {
+    const { logger } = this.#deps.env;
     for (const root of kept) {
       const incomplete = yield* this.#markTree(root, pause);
       if (incomplete === null || incomplete.lostParents.length === 0) continue;
       // The children of a missing inner node are unknown, and may still be needed.
-      env.logger.warn('garbage collection is paused while a checkpoint has a missing chunk', { root });
+      logger.warn('garbage collection is paused while a checkpoint has a missing chunk', { root });
       this.#noteLostParents(incomplete.lostParents);
     }
     for (const root of [...this.#unmarkedRoots]) yield* this.#markLeased(root, pause);
-    if (!this.#problems.incomplete) this.#lostParents.clear();
-    return this.#problems.unknown ? null : { clock, generation };
   }
 
   /** Marks a leased tree. It may lack inner nodes, as during a download, so only an unreadable one pauses collection. */
@@ -204,7 +197,12 @@ export class Collector {
   /** The chunks of an incomplete tree are only touched, so that a commit still checks them. */
   *#markTree(root: ChunkName, pause?: Pause): Steps<IncompleteTree | null> {
     const { index } = this.#deps;
-    const incomplete = yield* markTree(this.#deps, root, pause, this.#lostParents);
+    if (this.#walkedRoots.has(root)) return null;
+    const options = { generation: index.generation, pause, spares: this.#lostParents };
+    const incomplete = yield* markTree(this.#deps, root, options);
+    // An inner node that arrives later may refer to old chunks, which this walk has not seen.
+    if (incomplete === null || /* mark: half-walked-root */ incomplete.lostParents.length === 0)
+      this.#walkedRoots.add(root);
     this.#problems.incomplete ||= incomplete !== null;
     for (const row of incomplete?.rows ?? []) {
       index.touchRow(row);
@@ -224,16 +222,15 @@ export class Collector {
   }
 
   #isNeeded(row: Row, round: Round): boolean {
-    const { index, leases } = this.#deps;
-    if (index.completeIn(row) >= round.generation) return true;
-    const touched = index.touchedAt(row);
-    return touched >= round.clock || touched >= leases.since;
+    const { index } = this.#deps;
+    return index.completeIn(row) >= round.generation || index.touchedAt(row) >= round.clock;
   }
 
   *#measurePacks(round: Round): Steps<ReadonlyMap<Pack, PackUsage>> {
     const { env, index, files } = this.#deps;
     const contents = new Map<Pack, PackUsage>();
-    for (const pack of files.packs) contents.set(pack, { unneeded: [], needed: [], neededBytes: 0 });
+    for (const pack of files.packs)
+      contents.set(pack, { unneeded: new RowList(), needed: new RowList(), neededBytes: 0 });
     const timeSlice = new TimeSlice(env.clock, env.scheduler, { ms: TURN_MS, most: MAX_ROWS_PER_TURN });
     for (const row of index.rows()) {
       const pack = index.packOf(row);
@@ -254,7 +251,8 @@ export class Collector {
   /** Copies the live chunks of a pack, then removes the pack. */
   *#compactPack(pack: Pack, content: PackUsage, round: Round): Steps<void> {
     const { index, env } = this.#deps;
-    const { needed } = content;
+    // Neighbouring chunks are read together.
+    const needed = [...content.needed].sort((a, b) => index.offsetOf(a) - index.offsetOf(b));
     const bytes = pack.end;
     for (let at = 0; at < needed.length; ) {
       const some: Row[] = [];
@@ -271,7 +269,7 @@ export class Collector {
     yield* this.#unindexDead(pack, [...needed, ...content.unneeded], round);
     yield* this.#runInJournal(() => this.#removePack(pack, round));
     if (pack.removed) env.meter.count('chunks.collected_bytes', bytes);
-    else if (!this.#problems.unreadable) this.wake();
+    else if (!this.#problems.unreadable) this.#deps.schedule.wake();
   }
 
   *#unindexDeadNow(pack: Pack, rows: readonly Row[], round: Round): Steps<void> {
@@ -284,6 +282,10 @@ export class Collector {
       walked.add(root);
     }
     if (this.#problems.unknown) return;
+    invariant(
+      /* mark: swept-is-not-whole */ index.wholeSince >= round.generation,
+      'no unmarked subtree counts as complete during a sweep',
+    );
     // An index row may have been reused for another chunk meanwhile. The check then applies to that new chunk.
     for (const row of rows) {
       if (index.packOf(row) === pack && !this.#isNeeded(row, round)) index.forget(row);
@@ -313,7 +315,9 @@ export class Collector {
   *#removePack(pack: Pack, round: Round): Steps<void> {
     if (this.#mayHoldLostChunk(pack, round)) return;
     // If any chunks were put into the pack, or put again, since the pack was examined, the pack stays until the next collection round.
-    if (pack.chunks === 0) yield* this.#deps.files.remove(pack);
+    // So does a pack that is still being read: waiting for a read that hangs would stop all collection.
+    if (pack.chunks === 0 && /* mark: unlink-waits-for-reads */ pack.reading === 0)
+      yield* this.#deps.files.remove(pack);
   }
 
   /** Runs `work` as an exclusive journal job. Returns false if the work failed. */

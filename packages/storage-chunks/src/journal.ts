@@ -2,6 +2,7 @@ import { type ChunkName, DiskError, type SmaltiError, type StoreCallback } from 
 import { isCachedAsVerified, isNameOf, nameOfChunk } from '@smalti/core/checkpoint';
 import { run, type Steps, TimeSlice } from '@smalti/core/steps';
 import type { ChunkIndex } from './chunk-index.ts';
+import type { CollectionSchedule } from './collection-schedule.ts';
 import { closedError, diskFailedError, fullError, hashMismatch, isDiskFull } from './errors.ts';
 import { type Environment, TURN_MS } from './files/environment.ts';
 import type { NamedChunk, PackFiles } from './files/pack-files.ts';
@@ -29,6 +30,7 @@ export class Journal {
   readonly #env: Environment;
   readonly #index: ChunkIndex;
   readonly #files: PackFiles;
+  readonly #schedule: CollectionSchedule;
   readonly #queue: (Put | Job)[] = [];
   #isWorking = false;
   #fault: SmaltiError | null = null;
@@ -36,10 +38,11 @@ export class Journal {
   #onFault: ((error: SmaltiError) => void) | null = null;
   #idleCallbacks: (() => void)[] = [];
 
-  constructor(env: Environment, index: ChunkIndex, files: PackFiles) {
+  constructor(env: Environment, index: ChunkIndex, files: PackFiles, schedule: CollectionSchedule) {
     this.#env = env;
     this.#index = index;
     this.#files = files;
+    this.#schedule = schedule;
     // If the removal fails, the fault listener is called. If the disk is full, every later job tries again.
     const remove = () => files.indexFiles.removeDistrusted();
     files.indexFiles.onDistrust(() => this.submit(remove, () => {}));
@@ -96,6 +99,7 @@ export class Journal {
     }
     run(this.#runJobs(jobs), (error) => {
       const storeError = this.#toStoreError(error);
+      if (storeError?.code === 'STORAGE_FULL') this.#schedule.recordDiskFull();
       if (storeError?.code === 'STORAGE_FAILED') {
         this.#fault = storeError;
         jobs.push(...this.#queue.splice(0));
@@ -151,7 +155,10 @@ export class Journal {
       }
     }
     const chunks: NamedChunk[] = [...fresh];
-    if (chunks.length > 0) yield* this.#files.write(chunks);
+    if (chunks.length > 0) {
+      yield* this.#files.write(chunks);
+      this.#schedule.recordPut(sizeOfPut({ chunks: fresh }));
+    }
     yield* this.#files.writeIndexFiles();
   }
 
@@ -174,7 +181,7 @@ export class Journal {
   }
 }
 
-function sizeOfPut({ chunks }: Put): number {
+function sizeOfPut({ chunks }: Pick<Put, 'chunks'>): number {
   let bytes = 0;
   for (const chunk of chunks.values()) bytes += chunk.length;
   return bytes;

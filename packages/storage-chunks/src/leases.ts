@@ -1,5 +1,8 @@
-import type { ChunkName, Clock, SnapshotLease } from '@smalti/core';
+import type { ChunkName, Clock, SnapshotLease, Timer } from '@smalti/core';
 import type { ChunkIndex } from './chunk-index.ts';
+
+/** A lease may never expire, and timers need not support longer delays than this. */
+const DAY_MS = 86_400_000;
 
 interface HeldLease {
   readonly root: ChunkName | null;
@@ -10,13 +13,15 @@ interface HeldLease {
 
 /** The leases that protect chunks which no manifest references. */
 export class Leases {
-  readonly #clock: Pick<Clock, 'now'>;
+  readonly #clock: Clock;
   readonly #index: ChunkIndex;
-  readonly #onChange: () => void;
+  readonly #onChange: (root: ChunkName | null) => void;
   readonly #held = new Set<HeldLease>();
+  #expiryTimer: Timer | null = null;
+  #isStopped = false;
 
-  /** `onChange` is called when a lease is taken or released. */
-  constructor(clock: Pick<Clock, 'now'>, index: ChunkIndex, onChange: () => void) {
+  /** `onChange` is called when a lease is taken, is released or has expired. */
+  constructor(clock: Clock, index: ChunkIndex, onChange: (root: ChunkName | null) => void) {
     this.#clock = clock;
     this.#index = index;
     this.#onChange = onChange;
@@ -26,7 +31,8 @@ export class Leases {
     this.#index.clock += 1;
     const held: HeldLease = { root, since: this.#index.clock, until: untilMs };
     this.#held.add(held);
-    this.#onChange();
+    this.#onChange(root);
+    this.#watchExpiry();
     return {
       root,
       renew: (until) => {
@@ -34,7 +40,8 @@ export class Leases {
         if (this.#held.has(held)) held.until = Math.max(held.until, until);
       },
       release: () => {
-        if (this.#held.delete(held)) this.#onChange();
+        if (this.#held.delete(held)) this.#onChange(root);
+        this.#watchExpiry();
       },
     };
   }
@@ -48,20 +55,29 @@ export class Leases {
   /** Chunks put at or after this logical time are protected by a lease that names no root. It is Infinity if there is no such lease. */
   get since(): number {
     this.#dropEnded();
-    // This runs for every chunk in the store, so it avoids building arrays.
     let min = Number.POSITIVE_INFINITY;
     for (const { root, since } of this.#held) if (root === null) min = Math.min(min, since);
     return min;
   }
 
-  /** The time at which the next lease expires, or null if there are no leases. */
-  get nextEnd(): number | null {
+  stop(): void {
+    this.#isStopped = true;
+    this.#expiryTimer?.cancel();
+  }
+
+  #watchExpiry(): void {
+    this.#expiryTimer?.cancel();
     this.#dropEnded();
-    return this.#held.size === 0 ? null : Math.min(...[...this.#held].map(({ until }) => until));
+    if (this.#isStopped || this.#held.size === 0) return;
+    const now = this.#clock.now();
+    let delayMs = DAY_MS;
+    for (const { until } of this.#held) if (until - now < delayMs) delayMs = until - now;
+    this.#expiryTimer = this.#clock.setTimer(Math.max(1, delayMs), () => this.#watchExpiry());
   }
 
   #dropEnded(): void {
     const now = this.#clock.now();
-    for (const held of this.#held) if (held.until <= now) this.#held.delete(held);
+    for (const held of this.#held)
+      if (held.until <= now && this.#held.delete(held)) this.#onChange(held.root);
   }
 }

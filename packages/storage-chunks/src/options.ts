@@ -6,7 +6,10 @@ export interface ChunksOptions {
   readonly packBytes?: number;
   /** The approximate maximum number of bytes written with one fsync: 4 KiB to 16 MiB. The default is 4 MiB. */
   readonly batchBytes?: number;
-  /** How long garbage collection waits after some chunks may have become garbage. The default is 1,000 ms. */
+  /**
+   * How long garbage collection waits after some chunks may have become garbage. By default it waits 1,000 ms, and a store of more than
+   * 16 MiB also waits until a round is worth its cost, or the disk is full. An explicit value is the whole delay.
+   */
   readonly collectAfterMs?: number;
   /**
    * The time after opening during which no garbage is collected, so that a checkpoint download interrupted by a restart can
@@ -23,7 +26,7 @@ export interface ChunksOptions {
 }
 
 /** Validated options, with the defaults filled in. */
-export type CheckedOptions = Required<ChunksOptions>;
+export type CheckedOptions = Required<ChunksOptions> & { readonly mayPostponeCollection: boolean };
 
 /** @throws SmaltiError `BAD_OPTION`. */
 export function checkOptions(options: ChunksOptions): CheckedOptions {
@@ -31,6 +34,7 @@ export function checkOptions(options: ChunksOptions): CheckedOptions {
     packBytes: checkInteger('packBytes', options.packBytes ?? 16 * 1024 * 1024, 64 * 1024, 256 * 1024 * 1024),
     batchBytes: checkInteger('batchBytes', options.batchBytes ?? 4 * 1024 * 1024, 4096, 16 * 1024 * 1024),
     collectAfterMs: checkInteger('collectAfterMs', options.collectAfterMs ?? 1000, 0, 86_400_000),
+    mayPostponeCollection: options.collectAfterMs === undefined,
     graceMs: checkInteger('graceMs', options.graceMs ?? 60_000, 0, 86_400_000),
     collectBytesPerSecond: checkInteger(
       'collectBytesPerSecond',

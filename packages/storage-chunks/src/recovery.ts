@@ -1,4 +1,4 @@
-import { type ChunkName, DiskError, type Index, type Manifest } from '@smalti/core';
+import { type ChunkName, DiskError, type Index, invariant, type Manifest } from '@smalti/core';
 import { nameOfChunk } from '@smalti/core/checkpoint';
 import { list, open, read, readFile, type Steps, size, unlink } from '@smalti/core/steps';
 import type { ChunkIndex } from './chunk-index.ts';
@@ -14,7 +14,7 @@ import {
   roundUpToSector,
   SECTOR_BYTES,
 } from './format/batch.ts';
-import { type ListedBatch, listedChunk } from './format/index-file.ts';
+import { type ListedBatch, listChunks } from './format/index-file.ts';
 import {
   decodeManifest,
   encodeManifest,
@@ -82,7 +82,8 @@ export function* rescanPack(env: Environment, index: ChunkIndex, files: PackFile
   const newest: NewestBatch = { sequence: 0, chunks: [] };
   const places = new Map<ChunkName, readonly [at: number, length: number]>();
   const set: ChunkIndex['set'] = (name, _, at, length) => void places.set(name, [at, length]);
-  yield* readPack(env, { set }, scanned, new Map(), newest);
+  const setListed = (): void => invariant(false, 'a rescan uses no index file');
+  yield* readPack(env, { set, setListed }, scanned, new Map(), newest);
   files.continueAfter(newest.sequence);
   for (const [name] of newest.chunks) places.delete(name);
   for (const [name, place] of places) if (!index.has(name)) index.set(name, pack, ...place);
@@ -104,7 +105,7 @@ function* openPack({ disk }: Environment, number: number): Steps<Pack> {
  */
 function* readPack(
   env: Environment,
-  index: Pick<ChunkIndex, 'set'>,
+  index: Pick<ChunkIndex, 'set' | 'setListed'>,
   pack: Pack,
   listed: ReadonlyMap<number, ListedBatch>,
   newest: NewestBatch,
@@ -124,7 +125,7 @@ function* readPack(
       // A listed batch needs no rewrite: it was synced or rewritten before it was listed.
       let toRewrite: readonly { readonly name: ChunkName; readonly bytes: Uint8Array }[] = [];
       if (entry !== undefined && isSameHead(entry.head, head) && bodyBytes === head.bodyBytes) {
-        for (const chunk of entry.chunks) index.set(chunk.name, pack, at + chunk.at, chunk.length, true);
+        index.setListed(entry, pack);
         intact.push(entry);
       } else {
         const { good, isIntact } = goodChunks(
@@ -132,9 +133,8 @@ function* readPack(
           yield* salvageRead(pack, at + HEAD_BYTES, bodyBytes),
           head,
         );
-        const chunks = good.map(listedChunk);
-        for (const chunk of chunks) index.set(chunk.name, pack, at + chunk.at, chunk.length);
-        if (isIntact) intact.push({ at, head, chunks });
+        for (const chunk of good) index.set(chunk.name, pack, at + chunk.at, chunk.bytes.length);
+        if (isIntact) intact.push({ at, head, chunks: listChunks(good) });
         hasUnlisted ||= isIntact;
         toRewrite = good;
       }

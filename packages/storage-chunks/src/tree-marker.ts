@@ -1,7 +1,8 @@
 import type { ChunkName } from '@smalti/core';
 import { DamagedChunk, reach } from '@smalti/core/checkpoint';
 import { type Steps, TimeSlice } from '@smalti/core/steps';
-import type { ChunkIndex, Row } from './chunk-index.ts';
+import type { ChunkIndex } from './chunk-index.ts';
+import { RowList } from './chunk-table.ts';
 import { type Environment, TURN_MS } from './files/environment.ts';
 import type { PackFiles } from './files/pack-files.ts';
 
@@ -12,7 +13,7 @@ const MAX_CHUNKS_PER_TURN = 5000;
 export interface IncompleteTree {
   readonly chunk: ChunkName;
   readonly why: string;
-  readonly rows: readonly Row[];
+  readonly rows: RowList;
   /** The inner nodes that could not be read, so that their subtrees were not visited. */
   readonly lostParents: readonly ChunkName[];
 }
@@ -20,28 +21,35 @@ export interface IncompleteTree {
 /** Waits between two time slices. `workedMs` is the duration of the last slice, and `readBytes` is the size of the chunks read after it. */
 export type Pause = (workedMs: number, readBytes: number) => Steps<void>;
 
+interface MarkOptions {
+  /** A subtree that was found complete in this index generation, or a later one, is skipped. */
+  readonly generation: number;
+  /** Without it, the walk is not paced. */
+  readonly pause?: Pause | undefined;
+  /** The bytes of inner nodes that the store lacks. They let the walk go on, but the tree stays incomplete. */
+  readonly spares?: ReadonlyMap<ChunkName, Uint8Array | null>;
+  /** Called after each time slice. */
+  readonly onProgress?: (() => void) | undefined;
+}
+
 /**
- * Checks that every chunk reachable from `root` is stored, and reads the unreadable ones again.
- * If all are there, flags each as whole in the index's current generation and returns null.
- * The flag is also the garbage collector's mark. Subtrees that already have the flag are skipped. Without `pause`, the walk is not paced.
- *
- * @param spares the bytes of inner nodes that the store lacks. They let the walk go on, but the tree stays incomplete.
+ * Checks that every chunk reachable from `root` is stored, and reads the unreadable ones again. If all are there, flags each as complete
+ * in `generation` and returns null. A flag with the generation of a collection round is also that round's mark.
  */
 export function* markTree(
   { env, index, files }: { readonly env: Environment; readonly index: ChunkIndex; readonly files: PackFiles },
   root: ChunkName,
-  pause?: Pause,
-  spares?: ReadonlyMap<ChunkName, Uint8Array | null>,
+  { generation, pause, spares, onProgress }: MarkOptions,
 ): Steps<IncompleteTree | null> {
-  const { generation } = index;
   const timeSlice = new TimeSlice(env.clock, env.scheduler, { ms: TURN_MS, most: MAX_CHUNKS_PER_TURN });
   function* rest(workedMs: number, readBytes = 0): Steps<void> {
+    onProgress?.();
     yield* pause?.(workedMs, readBytes) ?? timeSlice.rest();
     timeSlice.begin();
   }
-  // Keep index rows rather than names, because there can be hundreds of thousands of chunks. A row is reused meanwhile only after its
+  // Keep index rows rather than names, because there can be millions of chunks. A row is reused meanwhile only after its
   // chunk was lost. That starts a new generation, in which the flags set here count for nothing.
-  const rows: Row[] = [];
+  const rows = new RowList();
   const lostParents: ChunkName[] = [];
   let incomplete: IncompleteTree | null = null;
   function* read(names: readonly ChunkName[]): Steps<(Uint8Array | null)[]> {
@@ -90,7 +98,8 @@ export function* markTree(
   }
   if (incomplete !== null) return incomplete;
   // Flag children before their parents, because a concurrent walk skips the subtree of a flagged chunk.
-  for (const row of rows.reverse()) {
+  for (let at = rows.length - 1; at >= 0; at--) {
+    const row = rows.get(at);
     if (timeSlice.did(1)) yield* rest(timeSlice.elapsedMs);
     if (index.packOf(row) === null) return { chunk: index.nameOf(row), why: 'is damaged', rows, lostParents };
     index.setComplete(row, generation);

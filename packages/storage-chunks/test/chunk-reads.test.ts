@@ -86,7 +86,7 @@ describe('chunks that are requested in one turn', () => {
     expect(reports).toBe(1);
   });
 
-  it('are read completely if their pack is removed meanwhile, and its file is closed afterwards', () => {
+  it('are read completely if their pack is collected meanwhile, and its file is removed afterwards', () => {
     const world = new World();
     const held: (() => void)[] = [];
     let isSlow = false;
@@ -109,13 +109,39 @@ describe('chunks that are requested in one turn', () => {
     const found: (Uint8Array | null)[] = [];
     for (const name of chunks.keys()) store.get(name, (_, bytes) => found.push(bytes));
     world.call((done) => store.drop(manifest.anchor, done));
-    world.collect();
-    expect(world.node.disk.paths().filter((path) => path.startsWith('pack'))).toEqual([]);
+    world.collect(500);
+    expect(store.has(manifest.root)).toBe(false);
     expect([held.length, found.length, closed]).toEqual([1, 0, 0]);
     for (const report of held) report();
     world.sim.runSync(world.sim.now + 100);
     expect(found).toEqual([...chunks.values()]);
     expect(closed).toBe(1);
+    expect(world.node.disk.paths().filter((path) => path.startsWith('pack'))).toEqual([]);
+  });
+
+  it('are found by a slow read of a parked pack, which holds up neither puts nor other packs', () => {
+    const world = new World();
+    const held: (() => void)[] = [];
+    let isSlow = false;
+    const disk = withPacks(world.node.ports.disk, (file) => ({
+      readAt: (...args) => (isSlow ? held.push(() => file.readAt(...args)) : file.readAt(...args)),
+    }));
+    const store = world.open(SMALL, { disk });
+    const [kept, dropped] = [checkpoint(1), checkpoint(2, 1_500)];
+    for (const each of [kept, dropped]) world.keep(store, each);
+    world.collect();
+    isSlow = true;
+    const found: (Uint8Array | null)[] = [];
+    store.get(kept.manifest.root, (_, bytes) => found.push(bytes));
+    world.collect(1);
+    isSlow = false;
+    world.call((done) => store.drop(dropped.manifest.anchor, done));
+    world.collect(500);
+    world.keep(store, checkpoint(3));
+    expect(world.node.disk.paths()).not.toContain('pack-0000000002');
+    for (const read of held) read();
+    world.collect();
+    expect(found).toEqual([kept.chunks.get(kept.manifest.root)]);
   });
 
   it('are kept if their read fails after compaction has copied them', () => {
@@ -131,16 +157,17 @@ describe('chunks that are requested in one turn', () => {
     const store = world.open(SMALL, { disk });
     const [kept, dropped] = [checkpoint(1), checkpoint(2, 300)];
     for (const each of [kept, dropped]) world.keep(store, each);
-    world.collect();
+    world.collect(500);
     isFailing = true;
     store.get(kept.manifest.root, () => {});
     world.collect(1);
     isFailing = false;
     world.call((done) => store.drop(dropped.manifest.anchor, done));
-    world.collect();
-    expect([failures.length, world.node.disk.paths().includes('pack-0000000001')]).toEqual([1, false]);
+    world.collect(500);
+    expect([failures.length, world.node.disk.paths().includes('pack-0000000002')]).toEqual([1, true]);
     for (const fail of failures) fail();
     world.collect();
+    expect(world.node.disk.paths()).not.toContain('pack-0000000001');
     expect(world.missing(store, kept)).toEqual([]);
   });
 

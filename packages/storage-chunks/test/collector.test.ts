@@ -2,7 +2,7 @@ import { THOROUGH } from '@smalti/config/thorough';
 import type { ChunkName, SmaltiError, SnapshotStore } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
-import { type Checkpoint, checkpoint, SMALL, World } from './world.ts';
+import { type Checkpoint, checkpoint, SMALL, World, withOneChange } from './world.ts';
 
 const FOREVER = Number.POSITIVE_INFINITY;
 /** At this rate, a collection round takes seconds. */
@@ -97,6 +97,38 @@ describe('a collection round that is slower than checkpoints', () => {
   });
 });
 
+describe('a checkpoint that shares subtrees with a dropped one', () => {
+  const [kept, dropped, next] = [checkpoint(1), withOneChange(2, 100), withOneChange(3, 100)];
+  const { root } = next.manifest;
+  const fresh = [...next.chunks].filter(([name]) => !dropped.chunks.has(name));
+
+  it.each(['without a lease', 'after a lease on its bare root'])(
+    'is refused or stays complete if it is committed at any step of a round, %s',
+    (how) => {
+      const outcomes = new Set<boolean>();
+      for (let steps = 0, isSwept = false; !isSwept; steps++) {
+        const world = new World();
+        const store = world.open(SLOW);
+        for (const each of [kept, dropped]) world.keep(store, each);
+        world.collect();
+        if (how !== 'without a lease') {
+          store.lease(root, FOREVER);
+          store.put(new Map(fresh.filter(([name]) => name === root)), () => {});
+        }
+        drop(world, store, dropped);
+        for (let i = 0; i < steps; i++) world.sim.step();
+        isSwept = !store.has(dropped.manifest.root);
+        store.put(new Map(fresh), () => {});
+        const isCommitted = tryCommit(world, store, next);
+        outcomes.add(isCommitted);
+        world.collect();
+        if (isCommitted) expect(absent(store, next), `after ${steps} steps`).toEqual([]);
+      }
+      expect([...outcomes]).toEqual([true, false]);
+    },
+  );
+});
+
 it('refuses to commit a root that a lease kept while its children were collected', () => {
   const world = new World();
   const store = world.open();
@@ -149,8 +181,9 @@ it('never collects a live chunk in random histories of commits, drops, leases an
       random.pick(actions)(random.pick(all));
       world.collect(random.pick([0, 1, 5, 12, 30, 300, 3_000]));
       const live = [...committed(), ...leased.filter(({ isWhole }) => isWhole).map(({ tree }) => tree)];
+      const whole = all.filter(({ manifest }) => store.hasTree?.(manifest.root));
       expect(
-        live.flatMap((tree) => absent(store, tree)),
+        [...live, ...whole].flatMap((tree) => absent(store, tree)),
         `seed ${seed}, step ${step}`,
       ).toEqual([]);
     }

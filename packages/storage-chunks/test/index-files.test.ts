@@ -4,7 +4,13 @@ import { nameOfChunk } from '@smalti/core/checkpoint';
 import { nodeHasher } from '@smalti/platform-node';
 import { type CrashChoice, SimRandom } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
-import { decodeIndex, encodeEntry, encodeIndex } from '../src/format/index-file.ts';
+import {
+  decodeIndex,
+  encodeEntry,
+  encodeIndex,
+  forEachListed,
+  listChunks,
+} from '../src/format/index-file.ts';
 import type { ChunksOptions } from '../src/index.ts';
 import { World } from './world.ts';
 
@@ -117,8 +123,11 @@ describe('opening', () => {
     node.disk.fail({ kind: 'sync' });
     expect(() => node.put(CHUNKS.slice(2, 4))).toThrow('planned fault');
     node.start();
-    const listed = decodeIndex(node.disk.contents(INDEX), 1, nodeHasher)?.flatMap(({ chunks }) => chunks);
-    expect(listed?.map(({ name }) => name)).toEqual([FIRST[0], SECOND[0]]);
+    const listed: string[] = [];
+    const toText = (word: number): string => word.toString(16).padStart(8, '0');
+    for (const { chunks } of decodeIndex(node.disk.contents(INDEX), 1, nodeHasher) ?? [])
+      forEachListed(chunks, (name) => listed.push(Array.from(name, toText).join('')));
+    expect(listed).toEqual([FIRST[0], SECOND[0]]);
     node.node.crash({ keep: 'nothing' });
     node.start();
     expect(node.lacks(CHUNKS.slice(0, 4))).toEqual([]);
@@ -246,10 +255,10 @@ describe('an index', () => {
       `7069783107000000000200000900000000000000500100000403020101000000${'ab'.repeat(32)}440000002c0100001be6e021`,
       'hex',
     );
-    const chunks = [{ name: 'ab'.repeat(32) as ChunkName, at: 68, length: 300 }];
+    const chunks = listChunks([{ name: 'ab'.repeat(32) as ChunkName, at: 68, bytes: new Uint8Array(300) }]);
     const batch = { at: 512, head: { sequence: 9, bodyBytes: 336, bodyCrc: 0x01_02_03_04 }, chunks };
     expect(Buffer.from(encodeIndex(7, [encodeEntry(batch)], nodeHasher))).toEqual(sample);
-    expect(decodeIndex(sample, 7, nodeHasher)).toEqual([batch]);
+    expect(decodeIndex(Uint8Array.from(sample), 7, nodeHasher)).toEqual([batch]);
     expect(decodeIndex(sample, 8, nodeHasher)).toBeNull();
     for (let at = 0; at < sample.length; at++) {
       expect(decodeIndex(sample.subarray(0, at), 7, nodeHasher)).toBeNull();

@@ -1,8 +1,9 @@
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readlinkSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { SnapshotStore, StoreCallback } from '@smalti/core';
-import { nodePlatform, openDisk } from '@smalti/platform-node';
+import { nameOfChunk } from '@smalti/core/checkpoint';
+import { nodeHasher, nodePlatform, openDisk } from '@smalti/platform-node';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { openChunks } from '../src/index.ts';
 import { checkpoint, OWNER } from './world.ts';
@@ -51,4 +52,26 @@ it('keeps checkpoints on a real disk', async () => {
   }
   await awaitCallback((done) => store.close(done));
   expect(readdirSync(folder).filter((name) => name.startsWith('pack-')).length).toBeGreaterThan(2);
+});
+
+function countPackDescriptors(): number {
+  const prefix = join(realpathSync(folder), 'pack-');
+  const links = readdirSync('/proc/self/fd').map((name) => `/proc/self/fd/${name}`);
+  return links.filter((link) => existsSync(link) && readlinkSync(link).startsWith(prefix)).length;
+}
+
+it.runIf(process.platform === 'linux')('keeps at most 130 descriptors for 160 packs', async () => {
+  const chunks = Array.from({ length: 160 }, (_, i) => new Uint8Array(65_536).fill(i));
+  const named = chunks.map((bytes) => [nameOfChunk(bytes, nodeHasher), bytes] as const);
+  for (const isNew of [true, false]) {
+    const store = await open();
+    if (isNew) for (const chunk of named) await awaitCallback((done) => store.put(new Map([chunk]), done));
+    expect(countPackDescriptors()).toBeLessThanOrEqual(130);
+    const reads = named.map(([name]) => awaitCallback<Uint8Array | null>((done) => store.get(name, done)));
+    const found = [...named.map(([name]) => store.getNow?.(name)), ...(await Promise.all(reads))];
+    expect(found.map((bytes) => bytes?.[0])).toEqual([...chunks.keys(), ...chunks.keys()]);
+    expect(countPackDescriptors()).toBeLessThanOrEqual(130);
+    await awaitCallback((done) => store.close(done));
+    expect(countPackDescriptors()).toBe(0);
+  }
 });

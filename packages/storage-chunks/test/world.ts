@@ -46,11 +46,20 @@ export function checkpoint(index: number, count = 30): Checkpoint {
   return buildCheckpoint(index, items);
 }
 
-export function buildCheckpoint(index: number, items: readonly SnapshotItem[]): Checkpoint {
+/** Builds the checkpoint at `index` with `count` items, of which only the middle one is unique to that index. */
+export function withOneChange(index: number, count: number, version = 1): Checkpoint {
+  const items = Array.from({ length: count }, (_, i) => ({
+    key: textCodec.encode(`item ${String(i).padStart(6, '0')}`),
+    value: new Uint8Array(60).fill(i === count / 2 ? index : 0),
+  }));
+  return buildCheckpoint(index, items, version);
+}
+
+export function buildCheckpoint(index: number, items: readonly SnapshotItem[], version = 1): Checkpoint {
   const anchor = cursor(1, index);
   const cutter = new CheckpointCutter({
     header: {
-      format: { version: 1, minBytes: 256, targetBytes: 384, maxBytes: 512 },
+      format: { version, minBytes: 256, targetBytes: 384, maxBytes: 512 },
       cluster: toClusterId('c3'.repeat(16)),
       group: OWNER.group,
       anchor,
@@ -64,7 +73,7 @@ export function buildCheckpoint(index: number, items: readonly SnapshotItem[]): 
   const chunks = new Map<ChunkName, Uint8Array>();
   while (cutter.result === null) for (const { name, bytes } of cutter.step(4096)) chunks.set(name, bytes);
   const { name, bytes } = cutter.result;
-  return { manifest: { anchor, root: name, format: 1, bytes, agreed: false }, chunks };
+  return { manifest: { anchor, root: name, format: version, bytes, agreed: false }, chunks };
 }
 
 /** A simulated node with a store, on virtual time. */

@@ -7,6 +7,7 @@ import type { SnapshotStoreCase } from './case-list.ts';
 import { SnapshotStoreFixture } from './fixture.ts';
 import { getNowCases } from './get-now-cases.ts';
 import type { SnapshotStoreAbility, SnapshotStoreFactory } from './harness.ts';
+import { hasTreeCases } from './has-tree-cases.ts';
 import { mediumCases } from './medium-cases.ts';
 
 const ABILITIES: readonly SnapshotStoreAbility[] = [
@@ -51,7 +52,7 @@ export function snapshotStoreSuite(
   const { seeds = 25, firstSeed = 1 } = options;
   return [
     abilityCase('snapshot-store', factory.abilities, ABILITIES),
-    ...[...basicCases, ...mediumCases, ...boundaryCases, ...getNowCases].map((each) => ({
+    ...[...basicCases, ...mediumCases, ...boundaryCases, ...getNowCases, ...hasTreeCases].map((each) => ({
       id: `snapshot-store/${each.id}`,
       title: each.title,
       requires: each.requires ?? [],

@@ -1,9 +1,10 @@
+import { callbackify } from 'node:util';
 import type { SnapshotStore } from '@smalti/core';
 import { nameOfChunk } from '@smalti/core/checkpoint';
 import { checkedSnapshotStore } from '@smalti/core/internal';
 import { nodePlatform } from '@smalti/platform-node';
 import { MemorySnapshotStore } from '@smalti/storage-memory';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { WatchedLeases } from '../../src/runtime/watched-leases.ts';
 
 const ROOT = 'ab'.repeat(32) as never;
@@ -46,6 +47,25 @@ describe.each([
   ['the lease watcher', (store: SnapshotStore): SnapshotStore => new WatchedLeases(store, { now: () => 0 })],
   ['the checks of a store', (store: SnapshotStore) => checkedSnapshotStore(store, nodePlatform())],
 ])('%s', (_, wrap) => {
+  it('passes on checkpointVersion, hasTree, collectNow and the progress of a commit', async () => {
+    const store = new MemorySnapshotStore(nodePlatform());
+    expect('hasTree' in wrap(store)).toBe(false);
+    const [collectNow, onProgress] = [vi.fn(), vi.fn()];
+    const commit: SnapshotStore['commit'] = (_manifest, done, progressed) => {
+      progressed?.();
+      done(null);
+    };
+    const wrapped = wrap(
+      Object.assign(store, { hasTree: (name: string) => name === ROOT, collectNow, commit }),
+    );
+    wrapped.collectNow?.();
+    await new Promise((done) => wrapped.commit({} as never, done, onProgress));
+    expect(wrapped.checkpointVersion).toBe(2);
+    expect(wrapped.hasTree?.(ROOT)).toBe(true);
+    expect(collectNow).toHaveBeenCalledOnce();
+    expect(onProgress).toHaveBeenCalledOnce();
+  });
+
   it('has getNow only if the store has it', () => {
     const store = new MemorySnapshotStore(nodePlatform());
     const bytes = Uint8Array.of(1, 2, 3);
@@ -60,4 +80,18 @@ it.each([undefined, 'text', Promise.resolve(null)])('names getNow if it returns 
   const store = Object.assign(new MemorySnapshotStore(nodePlatform()), { getNow: () => result });
   const checked = checkedSnapshotStore(store, nodePlatform());
   expect(() => checked.getNow?.(ROOT)).toThrow('getNow of @smalti/storage-memory');
+});
+
+it('passes no progress callback to a commit that takes its last argument for done', async () => {
+  const commit = callbackify(async (_manifest: unknown) => {});
+  const store = Object.assign(new MemorySnapshotStore(nodePlatform()), { commit });
+  const checked = checkedSnapshotStore(store, nodePlatform());
+  const called = new Promise((resolve) =>
+    checked.commit(
+      {} as never,
+      () => resolve('done'),
+      () => resolve('onProgress'),
+    ),
+  );
+  expect(await called).toBe('done');
 });

@@ -74,6 +74,8 @@ export interface DriverPort {
   keepaliveOf(peer: MemberKey): BondPulse | null;
   /** Returns the applied lead of group time over calendar time, or null if the state machine has no calendar. */
   calendarLead?(): number | null;
+  /** Called when the disk is too full for the log, and after each probe that finds it still full. */
+  onDiskFull?(): void;
   /** Stops the node with a fatal error. */
   fail(error: SmaltiError): void;
   /** Schedules the group's end-of-turn work. */
@@ -519,13 +521,18 @@ export class Driver implements Consensus {
 
   #onDiskFull(seq: number): void {
     this.step({ type: 'disk-full', seq, shape: readLogMetadata(this.#log) });
+    this.#waitForSpace();
+  }
+
+  #waitForSpace(): void {
+    this.#port.onDiskFull?.();
     this.#diskProbeTimer.schedule();
   }
 
   #onDiskProbed(error: SmaltiError | null): void {
     if (this.#closed) return;
     if (error?.code === 'STORAGE_FULL') {
-      this.#diskProbeTimer.schedule();
+      this.#waitForSpace();
       return;
     }
     if (error !== null) this.#stopWithError(error);

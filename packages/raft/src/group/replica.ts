@@ -9,11 +9,11 @@ import {
 import type { CheckpointReport } from '@smalti/wire';
 import { Retry } from '../async/retry.ts';
 import type { GenesisEntry } from '../bootstrap/bootstrap.ts';
-import { ReplayLag } from '../checkpoints/replay-lag.ts';
 import { captureMachine, captureState } from '../checkpoints/capture.ts';
 import { Checkpointer } from '../checkpoints/checkpointer.ts';
 import { Installer } from '../checkpoints/installer.ts';
 import { openInitialState } from '../checkpoints/load.ts';
+import { ReplayLag } from '../checkpoints/replay-lag.ts';
 import type { Restored } from '../checkpoints/restore.ts';
 import { Driver, type DriverEvent } from '../driver/driver.ts';
 import type { Effect } from '../engine/io.ts';
@@ -132,6 +132,7 @@ export class Replica implements ReplicaComponents {
       send: (to, message) => wire.sendMessage(to, message),
       keepaliveOf: (peer) => bonds.get(peer)?.pulse ?? null,
       calendarLead: () => this.#calendarLeadMs(),
+      onDiskFull: () => this.#group.options.checkpoints?.store.collectNow?.(),
       fail: (error) => this.#group.fail(error),
       wake: () => this.#group.wake(),
     });

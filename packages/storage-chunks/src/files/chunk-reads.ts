@@ -48,7 +48,7 @@ export class ChunkReads {
       this.#missingCallbacks.push(() => done(null));
     } else {
       const { pack, at, length } = place;
-      // Keep the file open until this read has finished.
+      // Keep the file until this read has finished.
       pack.reading += 1;
       this.#requests.push({ name, pack, at, length, done });
     }
@@ -99,7 +99,6 @@ export class ChunkReads {
         return;
       }
       pack.reading -= run.length;
-      if (pack.removed && pack.reading === 0) pack.file.close(() => {});
       // Return views of the buffer, or copies if views would keep a mostly unused buffer alive.
       const kept = (chunk: Uint8Array): Uint8Array => (2 * used < length ? chunk.slice() : chunk);
       runSteps(this.#deliver(run, error === null ? { bytes, at, kept } : null, error), (thrown) => {
@@ -139,13 +138,14 @@ export class ChunkReads {
   #onReadFailed(name: ChunkName, place: ChunkLocation, error: unknown): void {
     const { logger, meter, disk } = this.#env;
     const fields = { file: `${disk.location}/${place.pack.file.path}`, offset: place.at, part: name, error };
-    const isDamage = error === null || (error instanceof DiskError && error.code === 'missing');
+    const isPackLost = error instanceof DiskError && error.code === 'missing';
+    const isDamage = error === null || isPackLost;
     if (!(/* mark: read-error-is-no-damage */ isDamage)) {
       if (this.#index.setUnreadable(name, place))
         logger.warn('a checkpoint chunk cannot be read at the moment', fields);
       return;
     }
-    this.#index.removeDamaged(name, place);
+    this.#index.removeDamaged(name, place, isPackLost);
     this.#indexFiles.distrust(place.pack);
     meter.count('chunks.damaged_parts');
     logger.warn('a checkpoint chunk is damaged, and must be fetched again', fields);

@@ -7,18 +7,18 @@ import {
   type Steps,
   syncDirectory,
   truncate,
-  unlink,
   writeAndSync,
 } from '@smalti/core/steps';
 import type { ChunkIndex } from '../chunk-index.ts';
 import { isDiskFull } from '../errors.ts';
 import { bytesInBatch, encodeBatch, roundUpToSector } from '../format/batch.ts';
-import { listedChunk } from '../format/index-file.ts';
+import { listChunks } from '../format/index-file.ts';
 import { ChunkReads } from './chunk-reads.ts';
 import type { Environment } from './environment.ts';
 import { IndexFiles } from './index-files.ts';
 import { returnWriter, takeWriter } from './kept-writer.ts';
 import { type Pack, packPath } from './pack.ts';
+import { removeFile } from './small-files.ts';
 
 /** For batches smaller than this, disk space is preallocated in steps of this many bytes. */
 const PREALLOCATION_BYTES = 256 * 1024;
@@ -35,6 +35,8 @@ export class PackFiles {
   readonly #reader: ChunkReads;
   /** The pack being written, or null if a new one must be created. */
   #currentPack: Pack | null = null;
+  /** The only pack that is not parked. `seal` does not park it, because a write may still be in flight. */
+  #newestPack: Pack | null = null;
   /** True if a new pack's directory entry has not been synced yet. */
   #needsDirectorySync = false;
   #lastPackNumber = 0;
@@ -51,11 +53,20 @@ export class PackFiles {
     return this.#packs;
   }
 
-  /** Adds a pack found by recovery. Writing continues in the pack with the highest number, if it has space. */
+  /** The size of all packs, with their garbage. */
+  get storedBytes(): number {
+    let bytes = 0;
+    for (const { end } of this.#packs) bytes += end;
+    return bytes;
+  }
+
+  /** Adds a pack whose number is higher than all others. Writing continues in that pack, if it has space. */
   adopt(pack: Pack): void {
+    if (this.#newestPack?.removed === false) this.#newestPack.file.park?.();
     this.#packs.add(pack);
-    this.#lastPackNumber = Math.max(this.#lastPackNumber, pack.number);
-    if (pack.number === this.#lastPackNumber) this.#currentPack = pack;
+    this.#lastPackNumber = pack.number;
+    this.#newestPack = pack;
+    this.#currentPack = pack;
   }
 
   /** Continues batch numbering after `sequence`, the highest number that recovery found. */
@@ -123,15 +134,15 @@ export class PackFiles {
     if (this.#currentPack === pack) this.#currentPack = null;
   }
 
-  /** Removes a pack that has no chunks left in the index. The removal need not be durable. */
+  /** Removes a pack that has no chunks left in the index, and no reads in flight. The removal need not be durable. */
   *remove(pack: Pack): Steps<void> {
     invariant(pack.chunks === 0, `${pack.file.path} is removed only when it holds no chunks`);
     this.seal(pack);
     yield* this.indexFiles.remove(pack);
-    yield* unlink(this.#env.disk, pack.file.path);
+    yield* removeFile(this.#env.disk, pack.file.path);
     this.#packs.delete(pack);
     pack.removed = true;
-    if (pack.reading === 0) yield* abandon(pack.file);
+    yield* abandon(pack.file);
   }
 
   *closeAll(): Steps<void> {
@@ -153,7 +164,7 @@ export class PackFiles {
     yield* this.#truncateIfFull(pack, writeAndSync(pack.file, pack.end, bytes));
     pack.allocated = Math.max(pack.allocated, pack.end + bytes.length);
     for (const { name, bytes: chunk, at } of placed) this.#index.set(name, pack, pack.end + at, chunk.length);
-    this.indexFiles.add(pack, { at: pack.end, head, chunks: placed.map(listedChunk) });
+    this.indexFiles.add(pack, { at: pack.end, head, chunks: listChunks(placed) });
     pack.end += roundUpToSector(bytes.length);
     returnWriter(writer);
     meter.count('chunks.written_bytes', bytes.length);
@@ -177,8 +188,7 @@ export class PackFiles {
     const file = yield* open(this.#env.disk, packPath(number), 'create');
     this.#needsDirectorySync = true;
     const pack = { number, file, end: 0, allocated: 0, chunks: 0, reading: 0, removed: false };
-    this.#packs.add(pack);
-    this.#currentPack = pack;
+    this.adopt(pack);
     return pack;
   }
 

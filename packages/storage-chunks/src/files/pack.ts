@@ -10,7 +10,7 @@ export interface Pack {
   allocated: number;
   /** The number of indexed chunks in this pack. */
   chunks: number;
-  /** The number of reads in flight. The file stays open until they finish. */
+  /** The number of reads in flight. The file is not removed until they finish, because a parked file may be opened again. */
   reading: number;
   /** The index generation that began when a chunk of this pack was last found damaged. */
   damagedIn?: number;

@@ -1,12 +1,4 @@
-import {
-  ByteReader,
-  ByteWriter,
-  type ChunkName,
-  DecodeError,
-  fromHex,
-  type Hasher,
-  toHex,
-} from '@smalti/core';
+import { ByteReader, ByteWriter, DecodeError, fromHex, type Hasher } from '@smalti/core';
 import type { BatchHead, PlacedChunk } from './batch.ts';
 
 // An index file lists batches of one pack. It has a magic number, the pack's number, the batches, and a CRC of all earlier bytes. A batch
@@ -16,25 +8,35 @@ import type { BatchHead, PlacedChunk } from './batch.ts';
 const MAGIC = 0x31_78_69_70;
 const CRC_BYTES = 4;
 const ENTRY_HEAD_BYTES = 24;
+const NAME_BYTES = 32;
 const CHUNK_BYTES = 40;
-
-/** A chunk and its place within its batch. */
-export interface ListedChunk {
-  readonly name: ChunkName;
-  readonly at: number;
-  readonly length: number;
-}
 
 /** A batch that was intact and durable when it was listed. `at` is its offset in the pack. */
 export interface ListedBatch {
   readonly at: number;
   readonly head: BatchHead;
-  readonly chunks: readonly ListedChunk[];
+  /** The names and places of the chunks, encoded as in the file. */
+  readonly chunks: Uint8Array;
 }
 
-/** Returns what an index lists of a chunk. */
-export function listedChunk({ name, at, bytes }: PlacedChunk): ListedChunk {
-  return { name, at, length: bytes.length };
+/** Encodes the names and places of a batch's chunks. */
+export function listChunks(chunks: readonly PlacedChunk[]): Uint8Array {
+  const writer = new ByteWriter(chunks.length * CHUNK_BYTES);
+  for (const { name, at, bytes } of chunks) writer.raw(fromHex(name)).u32(at).u32(bytes.length);
+  return writer.finish();
+}
+
+/** Decodes the result of {@link listChunks}. `name` holds big-endian integers, and is overwritten after each call. */
+export function forEachListed(
+  chunks: Uint8Array,
+  visit: (name: Uint32Array, at: number, length: number) => void,
+): void {
+  const view = new DataView(chunks.buffer, chunks.byteOffset, chunks.length);
+  const name = new Uint32Array(NAME_BYTES / 4);
+  for (let at = 0; at < chunks.length; at += CHUNK_BYTES) {
+    for (let i = 0; i < name.length; i++) name[i] = view.getUint32(at + 4 * i);
+    visit(name, view.getUint32(at + NAME_BYTES, true), view.getUint32(at + NAME_BYTES + 4, true));
+  }
 }
 
 /** Returns the file name of a pack's index. */
@@ -50,10 +52,10 @@ export function packOfIndex(name: string): number | null {
 
 /** Encodes the entry of one batch, for {@link encodeIndex}. */
 export function encodeEntry({ at, head, chunks }: ListedBatch): Uint8Array {
-  const writer = new ByteWriter(ENTRY_HEAD_BYTES + chunks.length * CHUNK_BYTES);
-  writer.u32(at).u64(head.sequence).u32(head.bodyBytes).u32(head.bodyCrc).u32(chunks.length);
-  for (const chunk of chunks) writer.raw(fromHex(chunk.name)).u32(chunk.at).u32(chunk.length);
-  return writer.finish();
+  const writer = new ByteWriter(ENTRY_HEAD_BYTES + chunks.length);
+  const count = chunks.length / CHUNK_BYTES;
+  writer.u32(at).u64(head.sequence).u32(head.bodyBytes).u32(head.bodyCrc).u32(count);
+  return writer.raw(chunks).finish();
 }
 
 /** Encodes an index file from the entries of its batches. */
@@ -82,8 +84,5 @@ export function decodeIndex(bytes: Uint8Array, pack: number, hasher: Hasher): re
 function readBatch(reader: ByteReader): ListedBatch {
   const at = reader.u32();
   const head = { sequence: reader.u64(), bodyBytes: reader.u32(), bodyCrc: reader.u32() };
-  const chunks: ListedChunk[] = [];
-  for (let left = reader.u32(); left > 0; left--)
-    chunks.push({ name: toHex(reader.raw(32)) as ChunkName, at: reader.u32(), length: reader.u32() });
-  return { at, head, chunks };
+  return { at, head, chunks: reader.raw(reader.u32() * CHUNK_BYTES) };
 }

@@ -162,10 +162,10 @@ export const LIMITS: Limits = {
     { name: 'MAX_ROOTS', values: [1, 2] },
   ],
 
+  'storage-chunks/collection-schedule': [{ name: 'FULL_MS', values: [200, 1_000] }],
   'storage-chunks/collector': [
     { name: 'MAX_ROWS_PER_TURN', values: [1, 32] },
     { name: 'ROWS_PER_REMOVAL', values: [1, 16] },
-    { name: 'FULL_MS', values: [200, 1_000] },
     { name: 'COPY_BYTES', values: [1_000, 16_000] },
   ],
   'storage-chunks/environment': [{ name: 'TURN_MS', values: [SPENT_SLICE] }],

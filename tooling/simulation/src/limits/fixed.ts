@@ -123,7 +123,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/quarantine:MAX_TRANSFERS',
     'raft/checkpointer:MAX_KEPT_CHECKPOINTS',
     'raft/kept-checkpoints:KEPT_CHECKPOINTS',
-    'storage-chunks/collector:MAX_RETRY_MS',
+    'storage-chunks/collection-schedule:MAX_RETRY_MS',
     'storage-chunks/rescans',
   ],
   'a limit that is promised to sync strategies, and that they stay within': [
@@ -140,6 +140,13 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   ],
   'bounds the search for the log of a program that changed its strategies without namedBy, which no run does':
     ['raft/group-id-mismatch'],
+  'postpones garbage collection without `collectAfterMs`, which every run sets': [
+    'storage-chunks/collection-schedule:SMALL_STORE_BYTES',
+    'storage-chunks/collection-schedule:MIN_GARBAGE_SHARE',
+    'storage-chunks/collection-schedule:MIN_POSTPONED_MS',
+    'storage-chunks/collection-schedule:STORED_BYTES_PER_MS',
+    'storage-chunks/collection-schedule:RECENTLY_FULL_MS',
+  ],
   'bounds the use of a checkpoint archive, which no run has': [
     'snapshot-sync/archive-backoff',
     'snapshot-sync/archive-fetcher',
@@ -204,6 +211,6 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
       'raft/view-events',
       'raft/limited-warnings:MIN_WARNING_INTERVAL_MS',
       'raft/session-report',
-      'storage-chunks/collector:DAY_MS',
+      'storage-chunks/leases:DAY_MS',
     ],
 };

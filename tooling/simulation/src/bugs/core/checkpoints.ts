@@ -84,6 +84,41 @@ export const CHECKPOINT_BUGS: readonly Bug[] = [
       replace: '    for (const root of kept.slice(1)) {',
     },
   }),
+  ...bugsFor('packages/storage-chunks/test/collector.test.ts', /is committed at any step of a round/, {
+    'late-commit-is-swept': {
+      what: 'A collection round does not mark the checkpoints that are committed during its mark phase',
+      marks: { 'late-commits-paced': '[]', 'late-commits-are-marked': '[]' },
+    },
+    'swept-subtree-stays-whole': {
+      what: 'A commit skips a subtree that a collection round has swept',
+      marks: { 'sweep-ends-whole': '0', 'swept-is-not-whole': 'Infinity' },
+    },
+    'half-walked-root-is-skipped': {
+      what: 'A collection round does not walk a root again whose inner nodes have arrived since',
+      marks: { 'half-walked-root': '0' },
+    },
+  }),
+  ...bugsFor('packages/storage-chunks/test/walks.test.ts', /is refused after a read of an unchanged leaf/, {
+    'lost-subtree-stays-whole': {
+      what: 'A commit skips a subtree that has lost a chunk',
+      marks: { 'loss-ends-whole': 'this.wholeSince' },
+    },
+    'present-is-whole': {
+      what: 'A stored chunk passes for a whole subtree',
+      marks: { 'present-is-whole': '0' },
+    },
+    'full-disk-waits-for-collection': {
+      what: 'Garbage collection stays postponed on a full disk',
+      symptom: /finds the disk full/,
+      marks: { 'full-disk-collects': '-Infinity' },
+    },
+  }),
+  ...bugsFor('packages/storage-chunks/test/chunk-reads.test.ts', /slow read of a parked pack/, {
+    'pack-unlinked-during-read': {
+      what: 'A pack is removed while a read has yet to open it',
+      marks: { 'unlink-waits-for-reads': '0' },
+    },
+  }),
   ...bugsFor(
     'packages/storage-chunks/test/directory.test.ts',
     /that makes a manifest unreadable stops blocking collection once a newer checkpoint is dropped/,
