@@ -23,6 +23,12 @@ const MAX_HOLD_MS = 10_000;
 /** An archive that delivers less than this during `RATE_PERIOD_MS` of reading is suspended. */
 const MIN_BYTES_PER_SECOND = 1024 * 1024;
 const RATE_PERIOD_MS = 5_000;
+/**
+ * The archive's index grows with the state. So a node that already has a checkpoint loads the index for a state of at least this size
+ * only after it has fetched `DEFERRED_SHARE` of the state from peers.
+ */
+const MIN_DEFERRED_BYTES = 64 * 1024 * 1024;
+const DEFERRED_SHARE = 1 / 32;
 
 /** A request to the archive. `outcome` is set when it settles, and handled in the next poll. */
 interface Task<T> {
@@ -44,6 +50,8 @@ export class ArchiveFetcher {
   #indexTask: Task<ArchivedChunks> | null = null;
   /** When the loading of the archive's index last made progress, or null if it has made progress since the last poll. */
   #indexProgressAt: number | null = null;
+  /** True if the session began with the peers. They are then never held back for the index. */
+  #wasIndexDeferred = false;
   #archiveIndex: ArchivedChunks | null = null;
   /** The chunks that were taken from the fetch plan, but not requested yet. */
   readonly #queue = new Set<ChunkName>();
@@ -70,7 +78,8 @@ export class ArchiveFetcher {
     return now - this.#deliveredAt;
   }
 
-  poll(missingChunks: MissingChunks, cx: SessionContext): void {
+  /** @param isServed is true while the peers can deliver the wanted chunks. */
+  poll(missingChunks: MissingChunks, isServed: boolean, cx: SessionContext): void {
     const now = cx.clock.now();
     if (this.#root !== missingChunks.anchor.root) {
       this.close();
@@ -82,8 +91,10 @@ export class ArchiveFetcher {
     // Wait for the checkpoint's root chunk, which comes from a peer and identifies the cluster.
     if (missingChunks.root === null || this.#backoff.isSuspended(now)) return;
     for (const name of this.#failedChunks) if (!missingChunks.needs(name)) this.#failedChunks.delete(name);
-    if (this.#archiveIndex === null) this.#loadIndex(missingChunks.root.cluster, missingChunks, cx);
-    else this.#startReads(this.#archiveIndex, missingChunks, cx);
+    if (this.#archiveIndex !== null) this.#startReads(this.#archiveIndex, missingChunks, cx);
+    else if (this.#indexTask === null && isServed && mayLackLittle(missingChunks, cx))
+      this.#wasIndexDeferred = true;
+    else this.#loadIndex(missingChunks.root.cluster, missingChunks, cx);
   }
 
   /** Aborts all requests. */
@@ -94,7 +105,7 @@ export class ArchiveFetcher {
     this.#queue.clear();
   }
 
-  /** Loads the archive's index. While the loading makes progress, no chunk is requested from peers. */
+  /** Loads the archive's index. While the loading makes progress, no chunk is requested from peers, unless the load was deferred. */
   #loadIndex(cluster: ClusterId, missingChunks: MissingChunks, cx: SessionContext): void {
     const now = cx.clock.now();
     if (this.#indexTask === null) {
@@ -108,7 +119,7 @@ export class ArchiveFetcher {
     }
     this.#indexProgressAt ??= now;
     const until = Math.min(this.#indexProgressAt + timeoutMs(cx), this.#indexTask.startedAt + MAX_HOLD_MS);
-    if (now < until) {
+    if (now < until && !this.#wasIndexDeferred) {
       this.#fillQueue(missingChunks, () => true);
       cx.wakeAfter(until - now);
     } else this.#releaseQueue(missingChunks);
@@ -223,6 +234,11 @@ function startTask<T>(cx: SessionContext, work: (signal: AbortSignal) => Promise
   };
   cx.start(() => Promise.race([run(), aborted]), 'archive');
   return task;
+}
+
+function mayLackLittle({ bytes: { total }, fetchedBytes }: MissingChunks, cx: SessionContext): boolean {
+  if (total < MIN_DEFERRED_BYTES || fetchedBytes >= total * DEFERRED_SHARE) return false;
+  return cx.snapshots?.manifests().some(({ agreed }) => agreed) === true;
 }
 
 function timeoutMs(cx: SessionContext): number {

@@ -43,7 +43,8 @@ export type ArrivalResult = 'good' | 'unneeded' | 'damaged';
 
 /**
  * Tracks the chunks of one checkpoint that this node lacks. It walks the inner nodes of the Merkle tree, from the local store where
- * possible, and stores new chunks as they arrive. Stored leaves are not read: the install or a later read verifies them.
+ * possible, and stores new chunks as they arrive. Stored leaves, and subtrees that the store knows to be whole, are not read: the install
+ * or a later read verifies them.
  */
 export class MissingChunks {
   readonly #settings: Settings;
@@ -62,6 +63,8 @@ export class MissingChunks {
   #plan: ChunkPlan;
   /** True once stored leaves are no longer trusted. Every chunk is then read. */
   #readsAllChunks = false;
+  /** True if the current plan has skipped a chunk with children. */
+  #hasSkippedSubtree = false;
   /** The chunks that installs have reported missing. */
   readonly #repairedChunks = new Set<ChunkName>();
   #repairCount = 0;
@@ -82,7 +85,7 @@ export class MissingChunks {
   fetchedBytes = 0;
   /** The peak bytes of chunks that were fetched but not yet stored. */
   peakHeldBytes = 0;
-  /** The number of chunks found locally. */
+  /** The number of chunks found locally. A skipped subtree counts as one. */
   reused = 0;
   /** The error that ends the session, or null. */
   failure: SmaltiError | null = null;
@@ -257,6 +260,8 @@ export class MissingChunks {
     const repeated = chunks.find((chunk) => this.#repairedChunks.has(chunk));
     for (const chunk of chunks) this.#repairedChunks.add(chunk);
     if (repeated === undefined && ++this.#repairCount <= MAX_REPAIRS) {
+      // More of a skipped subtree may be gone, and each install would report only one chunk of it.
+      if (this.#hasSkippedSubtree) this.#resetPlan();
       for (const chunk of new Set(chunks)) {
         this.#reportedMissing.add(chunk);
         this.#unrequested.add(chunk);
@@ -272,6 +277,7 @@ export class MissingChunks {
   }
 
   #resetPlan(): void {
+    this.#hasSkippedSubtree = false;
     this.#plan = this.#newPlan();
     this.#neededChunks.clear();
     this.#neededBytes = 0;
@@ -283,7 +289,9 @@ export class MissingChunks {
 
   #newPlan(): ChunkPlan {
     const whole = (name: ChunkName, isChildless = false): boolean => {
-      if (this.#readsAllChunks || !isChildless || !this.#store.has(name)) return false;
+      if (this.#readsAllChunks) return false;
+      if (!(isChildless ? this.#store.has(name) : this.#store.hasTree?.(name))) return false;
+      this.#hasSkippedSubtree ||= !isChildless;
       this.reused += 1;
       return true;
     };

@@ -134,7 +134,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     this.#switchIfStalled(missingChunks, cx);
     if (this.#phase !== 'installing') {
       missingChunks.fill();
-      this.#archiveFetcher?.poll(missingChunks, cx);
+      this.#archiveFetcher?.poll(missingChunks, this.#fetcher.unservedMs(cx.clock.now()) === 0, cx);
       this.#fetcher.poll(missingChunks, cx);
       missingChunks.flush();
       if (missingChunks.bytes.added > 0 || this.#fetcher.busy.length > 0) this.#phase = 'fetching';

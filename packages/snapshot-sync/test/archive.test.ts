@@ -1,6 +1,8 @@
 import { type ChunkArchive, type ChunkName, type ChunkRead, SmaltiError } from '@smalti/core';
 import { makeLog } from '@smalti/sync-harness';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
+import { ArchiveBackoff } from '../src/archive-backoff.ts';
+import { ArchiveFetcher } from '../src/archive-fetcher.ts';
 import { type Checkpoint, checkpointAt } from './checkpoint-at.ts';
 import { Harness } from './harness.ts';
 
@@ -155,6 +157,44 @@ describe('a joiner with an archive', () => {
     await harness.join();
     expect(harness.opens).toBe(1);
   });
+});
+
+describe('the index of the archive', () => {
+  const MIB = 1024 * 1024;
+  const LAGGING = { total: 64 * MIB, fetchedBytes: 2 * MIB - 1, agreed: true, isServed: true };
+
+  /** Polls a fetcher once in each state. */
+  function pollIn(...states: (typeof LAGGING)[]) {
+    const [open, pick] = [vi.fn(() => NEVER), vi.fn(() => [])];
+    const fetcher = new ArchiveFetcher({ open }, new ArchiveBackoff(), MIB);
+    for (const { total, fetchedBytes, agreed, isServed } of states) {
+      const missing = { anchor: CHECKPOINT, root: {}, bytes: { total }, fetchedBytes, wanted: 1, pick };
+      const cx = {
+        clock: { now: () => 0 },
+        timing: { electionMs: 300 },
+        snapshots: { manifests: () => [{ agreed }] },
+        start: (work: () => unknown) => work(),
+        wakeAfter: () => {},
+      };
+      fetcher.poll(missing as never, isServed, cx as never);
+    }
+    return { isLoaded: open.mock.calls.length > 0, holdsPeersBack: pick.mock.calls.length > 0 };
+  }
+
+  it('is not loaded by a node that lacks little of a large state', () => {
+    expect(pollIn(LAGGING)).toEqual({ isLoaded: false, holdsPeersBack: false });
+  });
+
+  it.each([{ agreed: false }, { total: 63 * MIB, fetchedBytes: 0 }])('is loaded first with %o', (change) => {
+    expect(pollIn({ ...LAGGING, ...change })).toEqual({ isLoaded: true, holdsPeersBack: true });
+  });
+
+  it.each([{ isServed: false }, { fetchedBytes: 2 * MIB }])(
+    'is loaded beside the peers after %o',
+    (change) => {
+      expect(pollIn(LAGGING, { ...LAGGING, ...change })).toEqual({ isLoaded: true, holdsPeersBack: false });
+    },
+  );
 });
 
 function failAfter(reads: number, fail: () => Promise<Chunks>): ArchiveHarness['respond'] {

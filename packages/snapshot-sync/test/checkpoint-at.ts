@@ -21,6 +21,7 @@ export function checkpointAt(
   count: number,
   changed: (item: number) => boolean = () => false,
   longBytes = 20_000,
+  version = 1,
 ): Checkpoint {
   if (entry === undefined) throw new Error('there is no such entry');
   const at: Cursor = { index: entry.index, term: entry.term };
@@ -31,7 +32,7 @@ export function checkpointAt(
   items.push({ key: textCodec.encode('long'), value: new SimRandom('long').bytes(longBytes) });
   const cutter = new CheckpointCutter({
     header: {
-      format: DEFAULT_CHECKPOINT_FORMAT,
+      format: { ...DEFAULT_CHECKPOINT_FORMAT, version },
       cluster,
       group,
       anchor: at,
@@ -46,5 +47,11 @@ export function checkpointAt(
   while (cutter.result === null) for (const { name, bytes } of cutter.step(65_536)) chunks.set(name, bytes);
   const { name: root, bytes: all } = cutter.result;
   const bytes = [...chunks.values()].reduce((sum, { length }) => sum + length, 0);
-  return { at, root, chunks, bytes, manifest: { anchor: at, root, format: 1, bytes: all, agreed: true } };
+  return {
+    at,
+    root,
+    chunks,
+    bytes,
+    manifest: { anchor: at, root, format: version, bytes: all, agreed: true },
+  };
 }

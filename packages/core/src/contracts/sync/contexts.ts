@@ -113,7 +113,7 @@ export interface SyncProgress {
   readonly bytesDone: number;
   /** Null while it is not known. */
   readonly bytesTotal: number | null;
-  /** The number of chunks that this node already had. */
+  /** The number of chunks that this node already had. A subtree that is skipped as a whole counts as one. */
   readonly partsReused: number;
   /** The peers that the session is currently fetching from. */
   readonly peers: readonly PeerId[];
