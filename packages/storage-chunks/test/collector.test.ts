@@ -121,7 +121,8 @@ describe('a checkpoint that shares subtrees with a dropped one', () => {
         store.put(new Map(fresh), () => {});
         const isCommitted = tryCommit(world, store, next);
         outcomes.add(isCommitted);
-        world.collect();
+        // At this rate, the sweep comes more than a minute after the first copy.
+        world.collect(600_000);
         if (isCommitted) expect(absent(store, next), `after ${steps} steps`).toEqual([]);
       }
       expect([...outcomes]).toEqual([true, false]);
