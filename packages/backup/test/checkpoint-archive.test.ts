@@ -204,7 +204,8 @@ describe('an upload after a finished one', () => {
       const harness = new Harness({ packBytes: 2_048 });
       await harness.upload(edited(1));
       expect(await harness.uploader.hasLostObjects(signal)).toBe(false);
-      harness.archive.objects.delete(keysOf(harness, kind).at(-1) as string);
+      // The first pack has the old root, so the next upload cannot write the same pack again.
+      harness.archive.objects.delete(keysOf(harness, kind)[0] as string);
       expect(await harness.uploader.hasLostObjects(signal)).toBe(true);
       const probe = vi.spyOn(harness.archive, 'get');
       const checkpoint = await harness.upload(edited(2));

@@ -26,7 +26,7 @@ export const BUGS: readonly Bug[] = [
     },
     'stale-listing': {
       what: 'Retention decides on the listing from before the upload',
-      seed: 12,
+      seed: 17,
       file: UPLOADER,
       find: 'await this.#sweep(recorded, checkpoint, upload);',
       replace: `before.listing.generations = [...before.listing.generations.filter((each) => each !== generation), highest];
@@ -75,6 +75,7 @@ export const BUGS: readonly Bug[] = [
     },
     'archived-subtree-skipped': {
       what: 'The walk does not descend below a chunk that the archive has',
+      seed: 2,
       marks: { 'skips-subtree': 'recent.has(name) || !isWanted(name)' },
       symptom: /is in none of its packs/,
     },
