@@ -11,14 +11,17 @@ import {
   walkTree,
 } from '../../src/building-blocks/checkpoint/index.ts';
 import {
+  type CheckpointView,
   type ChunkName,
   cursor,
+  type Manifest,
   type Snapshot,
   type SnapshotItem,
   textCodec,
   toClusterId,
   toGroupId,
 } from '../../src/index.ts';
+import { CheckpointViews } from '../../src/internal.ts';
 import { nodeHasher } from '../node-hasher.ts';
 
 export const FORMAT: CheckpointFormat = DEFAULT_CHECKPOINT_FORMAT;
@@ -127,4 +130,28 @@ export function formatItems(items: readonly SnapshotItem[]): string[] {
   return items.map(
     ({ key, value }) => `${Buffer.from(key).toString('hex')}=${Buffer.from(value).toString('hex')}`,
   );
+}
+
+/** The chunks of some checkpoints, and views of them. */
+export class ViewStore {
+  readonly chunks: Chunks = new Map();
+  readonly manifests: Manifest[] = [];
+  readonly leases: (ChunkName | null)[] = [];
+  readonly views: CheckpointViews;
+
+  constructor(cacheBytes = 1 << 24) {
+    const lease = (root: ChunkName | null) => {
+      this.leases.push(root);
+      return { root, renew() {}, release: () => void this.leases.splice(this.leases.indexOf(root), 1) };
+    };
+    const getNow = (name: ChunkName) => this.chunks.get(name) ?? null;
+    const store = { getNow, lease, manifests: () => this.manifests };
+    this.views = new CheckpointViews({ store, hasher: nodeHasher, cacheBytes });
+  }
+
+  open(items: readonly SnapshotItem[], format = SMALL_FORMAT, isRepair = false): CheckpointView {
+    const { checkpoint, chunks } = cutAll({ machine: items }, format);
+    for (const [name, bytes] of chunks) this.chunks.set(name, bytes);
+    return this.views.open(checkpoint, isRepair);
+  }
 }

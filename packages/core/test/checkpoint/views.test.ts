@@ -16,38 +16,13 @@ import {
   type SnapshotSpan,
   toHex,
 } from '../../src/index.ts';
-import { CheckpointViews } from '../../src/internal.ts';
 import { nodeHasher } from '../node-hasher.ts';
-import { type Chunks, cutAll, FORMAT, header, item, SMALL_FORMAT, seededBytes } from './fixtures.ts';
+import { cutAll, FORMAT, header, item, SMALL_FORMAT, seededBytes, ViewStore } from './fixtures.ts';
 
 /** In this format, tree nodes have about eight children, and often end because the next entry does not fit. */
 const LOW_FANOUT: CheckpointFormat = { version: 1, minBytes: 256, targetBytes: 300, maxBytes: 400 };
 /** In this format, almost every node ends because the next entry does not fit. */
 const OVERFLOWING: CheckpointFormat = { version: 1, minBytes: 256, targetBytes: 499, maxBytes: 500 };
-
-/** The chunks of some checkpoints, and views of them. */
-class ViewStore {
-  readonly chunks: Chunks = new Map();
-  readonly manifests: Manifest[] = [];
-  readonly leases: (ChunkName | null)[] = [];
-  readonly views: CheckpointViews;
-
-  constructor(cacheBytes = 1 << 24) {
-    const lease = (root: ChunkName | null) => {
-      this.leases.push(root);
-      return { root, renew() {}, release: () => void this.leases.splice(this.leases.indexOf(root), 1) };
-    };
-    const getNow = (name: ChunkName) => this.chunks.get(name) ?? null;
-    const store = { getNow, lease, manifests: () => this.manifests };
-    this.views = new CheckpointViews({ store, hasher: nodeHasher, cacheBytes });
-  }
-
-  open(items: readonly SnapshotItem[], format = SMALL_FORMAT, isRepair = false): CheckpointView {
-    const { checkpoint, chunks } = cutAll({ machine: items }, format);
-    for (const [name, bytes] of chunks) this.chunks.set(name, bytes);
-    return this.views.open(checkpoint, isRepair);
-  }
-}
 
 /** Returns items with the even numbers as keys. */
 const evenItems = (count: number, bytes: (i: number) => number = () => 60) =>

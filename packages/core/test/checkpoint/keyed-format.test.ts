@@ -1,0 +1,120 @@
+import { describe, expect, it } from 'vitest';
+import { ChunkKind, decodeChunk } from '../../src/building-blocks/checkpoint/chunk-codec.ts';
+import { checkChunk, mayHaveChildren, type NodeRef } from '../../src/building-blocks/checkpoint/expected-chunk.ts';
+import { type CheckpointFormat, checkFormat, decodeMarker, encodeMarker, nameOfChunk, toChunkName } from '../../src/building-blocks/checkpoint/index.ts';
+import { type LastKey, writeChild } from '../../src/building-blocks/checkpoint/inner-chunk.ts';
+import { ByteWriter } from '../../src/codec/byte-writer.ts';
+import { type ChunkName, fromHex, textCodec, toHex } from '../../src/index.ts';
+import { nodeHasher } from '../node-hasher.ts';
+import { cutAll, cutTree, item, SMALL_FORMAT, ViewStore } from './fixtures.ts';
+
+const KEYED: CheckpointFormat = { ...SMALL_FORMAT, version: 2 };
+const UNCONVERTED = { fromKey: toHex(item(25).key), minBytes: 300, targetBytes: 400 };
+const PARTIAL: CheckpointFormat = { ...KEYED, unconverted: UNCONVERTED };
+
+describe('the bytes of format 2', () => {
+  /** Returns the root and the top node of a tree with three levels, in hex. */
+  function cutSample(format: CheckpointFormat) {
+    const { checkpoint, chunks } = cutAll({ machine: Array.from({ length: 60 }, (_, i) => item(i)) }, format);
+    const top = chunks.get(checkpoint.root.sections[0]?.top as ChunkName) as Uint8Array;
+    expect(decodeChunk(top)).toMatchObject({ level: 2, isKeyed: true });
+    return { root: toHex(chunks.get(checkpoint.name) as Uint8Array), top: toHex(top) };
+  }
+
+  it.each([
+    ['finished', KEYED, '010280028003800400'],
+    ['partial', PARTIAL, '01028002800380040e6b65793a30303030303030303235ac029003'],
+  ])('never change for the marker of a %s conversion', (_, format, hex) => {
+    expect(toHex(encodeMarker({ format }))).toBe(hex);
+    expect(decodeMarker(fromHex(hex))).toStrictEqual({ format });
+  });
+
+  it('never change for a converted tree', () => {
+    expect(cutSample(KEYED)).toMatchInlineSnapshot();
+  });
+
+  it('never change for a partly converted tree', () => {
+    expect(cutSample(PARTIAL)).toMatchInlineSnapshot();
+  });
+});
+
+it('a format with an invalid frontier is refused', () => {
+  expect(() => checkFormat({ ...PARTIAL, version: 1 })).toThrow('cannot have unconverted nodes');
+  for (const fromKey of ['', 'a', 'AB', '00'.repeat(1025)])
+    expect(() => checkFormat({ ...KEYED, unconverted: { ...UNCONVERTED, fromKey } })).toThrow('invalid unconverted.fromKey');
+  expect(() => checkFormat({ ...KEYED, unconverted: { ...UNCONVERTED, targetBytes: 512 } })).toThrow('chunk sizes');
+});
+
+describe('the check of a chunk', () => {
+  const CRC = 7;
+  const whole = (key: string): LastKey => ({ key: textCodec.encode(key), crc: CRC, isTruncated: false, isSealed: true });
+  const truncated = (key: string): LastKey => ({ ...whole(key), isTruncated: true });
+  const LONGEST = 'k'.repeat(64);
+
+  /** Checks an inner node whose children have these keys. */
+  function checkInner(keys: readonly (LastKey | undefined)[], format: CheckpointFormat, lastKeyCrc?: number, isKeyed = true) {
+    const writer = new ByteWriter().u8(isKeyed ? ChunkKind.keyedInner : ChunkKind.inner).u8(1);
+    for (const last of keys) writeChild(writer, { name: toChunkName('0'.repeat(64)), items: 1, bytes: 1, last }, isKeyed);
+    const chunk = writer.finish();
+    const totals = { items: keys.length, bytes: chunk.length + keys.length };
+    const name = nameOfChunk(chunk, nodeHasher);
+    return checkChunk(chunk, { kind: 'node', name, level: 1, ...totals, lastKeyCrc }, format, nodeHasher);
+  }
+
+  /** Returns the leaf of a tree with one item, and its description. */
+  function cutLeaf(itemBytes: number): { chunk: Uint8Array; ref: NodeRef } {
+    const { tree, chunks } = cutTree([item(1, 0, itemBytes)], KEYED);
+    const name = tree.top as ChunkName;
+    return { chunk: chunks.get(name) as Uint8Array, ref: { kind: 'node', name, level: 0, items: 1, bytes: tree.bytes } };
+  }
+
+  it('accepts the empty key, equal truncated keys, and entries past the frontier', () => {
+    const { below } = checkInner([whole(''), whole(LONGEST), truncated(LONGEST), truncated(LONGEST), undefined], PARTIAL);
+    expect(below).toMatchObject([CRC, CRC, CRC, CRC, undefined].map((lastKeyCrc) => ({ lastKeyCrc })));
+  });
+
+  it.each([
+    ['a keyed node in checkpoint format 1', [whole('a')], SMALL_FORMAT],
+    ['an entry without a key in checkpoint format 2', [whole('a'), undefined], KEYED],
+    ['a keyed node has no key', [undefined], PARTIAL],
+    ['a key follows an entry without a key', [undefined, whole('a')], PARTIAL],
+    ['a key follows an entry without a key', [whole('a'), undefined, whole('b')], PARTIAL],
+    ['a key of 65 bytes', [whole(`${LONGEST}k`)], KEYED],
+    ['a key is truncated to 1 bytes instead of 64', [truncated('a')], KEYED],
+    ['children are not sorted by key', [whole('b'), whole('a')], KEYED],
+    ['children are not sorted by key', [truncated(LONGEST), whole(LONGEST)], KEYED],
+  ])('refuses an inner node: %s (%#)', (message, keys, format) => {
+    expect(() => checkInner(keys, format)).toThrow(message);
+  });
+
+  it('refuses a node of format 1 in a converted tree', () => {
+    expect(() => checkInner([undefined], KEYED, undefined, false)).toThrow('an entry without a key');
+  });
+
+  it('refuses a node that does not end with the key of its entry', () => {
+    const message = 'does not end with the key that its parent lists';
+    expect(() => checkInner([whole('a')], KEYED, CRC + 1)).toThrow(message);
+    expect(() => checkInner([undefined], PARTIAL, CRC, false)).toThrow(message);
+    const { chunk, ref } = cutLeaf(100);
+    expect(() => checkChunk(chunk, { ...ref, lastKeyCrc: CRC }, KEYED, nodeHasher)).toThrow(message);
+  });
+
+  it.each([[508, 0], [509, 1]])('knows from its entry that the leaf of an item of %i bytes has %i children', (itemBytes, count) => {
+    const { chunk, ref } = cutLeaf(itemBytes);
+    expect(checkChunk(chunk, ref, KEYED, nodeHasher).below).toHaveLength(count);
+    expect(mayHaveChildren(ref, KEYED)).toBe(count > 0);
+  });
+});
+
+it('a get reads at most two chunks on average, in a state that is 150 times as large as the cache', () => {
+  const [count, gets] = [10_000, 500];
+  const value = new Uint8Array(4_000);
+  const items = Array.from({ length: count }, (_, i) => ({ key: Buffer.from(String(i).padStart(36, '0')), value }));
+  const store = new ViewStore((count * value.length) / 150);
+  const view = store.open(items, { version: 2, minBytes: 2_048, targetBytes: 4_096, maxBytes: 32_768 });
+  for (let i = 0; i < gets; i++) {
+    const rank = nodeHasher.crc32(textCodec.encode(`get ${i}`)) % count;
+    expect(view.seek(items[rank]?.key as Uint8Array).rank).toBe(rank);
+  }
+  expect(store.views.coldReads / gets).toBeLessThanOrEqual(2);
+});
