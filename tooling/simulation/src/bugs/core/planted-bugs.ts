@@ -4,6 +4,7 @@ import { CHECKPOINT_BUGS } from './checkpoints.ts';
 import { CLIENT_SESSION_BUGS } from './client-sessions.ts';
 import { COLLECTION_BUGS } from './collections.ts';
 import { ELECTION_BUGS } from './elections.ts';
+import { KEYED_TREE_BUGS } from './keyed-trees.ts';
 import { LOG_STORAGE_BUGS } from './log-storage.ts';
 import { MACHINE_BUGS } from './machine.ts';
 import { MEMBERSHIP_BUGS } from './members.ts';
@@ -25,6 +26,7 @@ export const BUGS: readonly Bug[] = [
   ...MEMBERSHIP_BUGS,
   ...CHECKPOINT_BUGS,
   ...PAGING_BUGS,
+  ...KEYED_TREE_BUGS,
   ...MACHINE_BUGS,
   ...COLLECTION_BUGS,
 ].map((bug) => ({ maxSeeds: MAX_SEEDS, ...bug }));

@@ -24,7 +24,7 @@ interface WrittenChunk {
   readonly bytes: number;
 }
 
-const CHUNK_KINDS = { leaf: 1, inner: 2, segment: 3, segments: 4, root: 5, none: 9 } as const;
+const CHUNK_KINDS = { leaf: 1, inner: 2, segment: 3, segments: 4, root: 5, keyedInner: 6, none: 9 } as const;
 
 /** Writes chunks in the correct layout without validating their contents. */
 class ChunkWriter {
@@ -53,6 +53,21 @@ class ChunkWriter {
     const segments = Math.ceil(length / (SEGMENT_BOUNDS * this.maxBytes - 1));
     const list = segments > 1 ? 1 + segments * 32 : 0;
     return { ...leaf, bytes: leaf.bytes + list + segments + length };
+  }
+
+  /** Builds a keyed inner node above one leaf for each key. The entry of an empty key has no key. */
+  keyedInner(...keys: readonly string[]): WrittenChunk {
+    const writer = new ByteWriter().u8(1);
+    let below = 0;
+    for (const key of keys) {
+      const { name, items, bytes } = this.leaf(inlineEntry(key));
+      below += bytes;
+      writer.raw(fromHex(name)).varint(items).varint(bytes);
+      writer.varint(key === '' ? 0 : 1 + 4 * key.length);
+      if (key !== '') writer.u32(0).raw(textCodec.encode(key));
+    }
+    const node = this.chunk('keyedInner', writer.finish());
+    return { ...node, items: keys.length, bytes: node.bytes + below };
   }
 
   inner(level: number, ...children: readonly WrittenChunk[]): WrittenChunk {
@@ -110,6 +125,9 @@ export const INVALID_TREES: Readonly<Record<string, (builder: ChunkWriter) => In
   'an item beyond all bounds': (builder) =>
     badAtTop(builder.leaf(encodeSplitEntry(MAX_ITEM_BYTES + 1, builder.chunk('segment').name))),
   'an inner node as low as leaves': (builder) => badAtTop(builder.inner(0, builder.leaf(inlineEntry('a')))),
+  'a keyed node without a key': (builder) => badAtTop(builder.keyedInner('')),
+  'a key after an entry without one': (builder) => badAtTop(builder.keyedInner('', 'a')),
+  'keyed children in another order': (builder) => badAtTop(builder.keyedInner('b', 'a')),
   'a child with nothing below it': (builder) =>
     badAtTop(
       builder.inner(1, { ...builder.leaf(inlineEntry('a')), items: 0 }, builder.leaf(inlineEntry('b'))),
