@@ -79,12 +79,13 @@ export class NodeFile implements DiskFile {
 
   readNow(offset: number, length: number): Uint8Array {
     if (this.#isClosed) throw this.#closedError();
-    const bytes = new Uint8Array(length);
+    // The memory is not cleared, because the read overwrites it. A short read returns a copy of its part.
+    const bytes = new Uint8Array(Buffer.allocUnsafeSlow(length).buffer, 0, length);
     try {
       const descriptor = this.#parked === null ? this.#descriptor : this.#pool.acquireNow(this.#parked);
       for (let at = 0; at < length; ) {
         const count = fs.readSync(descriptor, bytes, at, length - at, offset + at);
-        if (count === 0) return bytes.subarray(0, at);
+        if (count === 0) return bytes.slice(0, at);
         at += count;
       }
       return bytes;
