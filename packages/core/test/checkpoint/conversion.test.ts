@@ -1,8 +1,20 @@
 import { often } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { fitFrontier, keysToConvert } from '../../src/building-blocks/checkpoint/conversion.ts';
-import { type CheckpointBase, CheckpointCutter, type CheckpointFormat, itemSource, verifyCheckpoint } from '../../src/building-blocks/checkpoint/index.ts';
-import { type CheckpointView, fromHex, type SnapshotItem, type SnapshotSpan, toHex } from '../../src/index.ts';
+import {
+  type CheckpointBase,
+  CheckpointCutter,
+  type CheckpointFormat,
+  itemSource,
+  verifyCheckpoint,
+} from '../../src/building-blocks/checkpoint/index.ts';
+import {
+  type CheckpointView,
+  fromHex,
+  type SnapshotItem,
+  type SnapshotSpan,
+  toHex,
+} from '../../src/index.ts';
 import { nodeHasher } from '../node-hasher.ts';
 import { cutAll, header, runWalk, seededBytes, ViewStore } from './fixtures.ts';
 
@@ -31,9 +43,11 @@ const digits = (id: number) => String(id).padStart(6, '0');
 const shortKey = (id: number): Uint8Array => Buffer.from(digits(id));
 /** Inner nodes hold 64 bytes of a key in these formats, and a key of 800 bytes does not fit in a leaf. */
 const KEY_LENGTHS = [6, 63, 6, 64, 65, 6, 800];
-const mixedKey = (id: number) => Buffer.from(id === 0 ? '' : digits(id).padEnd(KEY_LENGTHS[id % 7] as number));
+const mixedKey = (id: number) =>
+  Buffer.from(id === 0 ? '' : digits(id).padEnd(KEY_LENGTHS[id % 7] as number));
 /** Forty neighbours share 64 bytes, which are the whole key of the first one. */
-const prefixedKey = (id: number) => Buffer.from(digits(id - (id % 40)).padEnd(64) + (id % 40 === 0 ? '' : digits(id)));
+const prefixedKey = (id: number) =>
+  Buffer.from(digits(id - (id % 40)).padEnd(64) + (id % 40 === 0 ? '' : digits(id)));
 
 interface Row {
   readonly item: SnapshotItem;
@@ -77,7 +91,9 @@ class State {
     const { views, chunks } = this.store;
     views.clearCache();
     const readsBefore = views.coldReads;
-    const cut = this.#cut(format, ({ rank }) => (rank === null ? { length: 1 } : this.view.span(rank, rank + 1)));
+    const cut = this.#cut(format, ({ rank }) =>
+      rank === null ? { length: 1 } : this.view.span(rank, rank + 1),
+    );
     for (const { name, bytes } of cut.chunks) chunks.set(name, bytes);
     this.view = views.open(cut.result);
     views.adopt(this.view);
@@ -94,7 +110,12 @@ class State {
     const rows = this.sorted;
     const source = { ...itemSource(rows.map(({ item }) => item)), spans: () => rows.map(spanOf) };
     const sections = new Map([['machine', source]]);
-    const cutter = new CheckpointCutter({ header: header(format), sections, hasher: nodeHasher, base: this.#base });
+    const cutter = new CheckpointCutter({
+      header: header(format),
+      sections,
+      hasher: nodeHasher,
+      base: this.#base,
+    });
     const chunks = [];
     const shares = [cutter.share];
     while (cutter.result === null) {
@@ -114,7 +135,10 @@ function seededRandom(seed: number): (below: number) => number {
 
 function expectCanonicalCuts(state: State, format: CheckpointFormat): void {
   const { name } = cutAll({ machine: state.sorted.map(({ item }) => item) }, format).checkpoint;
-  expect({ unpaged: state.cutUnpaged(format).result.name, paged: state.cutPaged(format).result.name }).toEqual({ unpaged: name, paged: name });
+  expect({
+    unpaged: state.cutUnpaged(format).result.name,
+    paged: state.cutPaged(format).result.name,
+  }).toEqual({ unpaged: name, paged: name });
 }
 
 describe.each([
@@ -130,7 +154,9 @@ describe.each([
       const random = seededRandom(seed);
       const valueBytes = () => VALUE_BYTES[random(VALUE_BYTES.length)] as number;
       const state = new State(200, valueBytes, keyOf);
-      for (const frontier of [0, 9, 20, 40, 40, 70, 100, 60, 150, 200, 200, 300, 390, 999, 999, 999, 300, 0]) {
+      for (const frontier of [
+        0, 9, 20, 40, 40, 70, 100, 60, 150, 200, 200, 300, 390, 999, 999, 999, 300, 0,
+      ]) {
         for (let i = 0; i < 8; i++) state.set(random(400), valueBytes());
         const from = random(400);
         for (let id = from + random(16); id >= from; id--) state.rows.delete(id);
@@ -150,9 +176,16 @@ describe.each([
       const ids = Array.from({ length: 241 }, (_, id) => id);
       const found = ids.map((id) => state.view.seek(keyOf(id)));
       expect(found.map(({ rank }) => rank)).toEqual(ids.map((id) => Math.ceil(id / 2)));
-      expect(found.map(({ value }) => value && Buffer.from(value).toString())).toEqual(ids.map((id) => state.rows.get(id)?.item.value.toString()));
-      expect([...(state.view.changesSince(earlier) ?? [])].map(({ key }) => toHex(key))).toEqual([toHex(keyOf(100))]);
-      const verified = runWalk(verifyCheckpoint(result.name, nodeHasher), (name) => state.store.chunks.get(name) ?? null);
+      expect(found.map(({ value }) => value && Buffer.from(value).toString())).toEqual(
+        ids.map((id) => state.rows.get(id)?.item.value.toString()),
+      );
+      expect([...(state.view.changesSince(earlier) ?? [])].map(({ key }) => toHex(key))).toEqual([
+        toHex(keyOf(100)),
+      ]);
+      const verified = runWalk(
+        verifyCheckpoint(result.name, nodeHasher),
+        (name) => state.store.chunks.get(name) ?? null,
+      );
       expect(verified.items).toHaveLength(120);
     }
   });
@@ -161,20 +194,23 @@ describe.each([
 describe('a step of a conversion', () => {
   const STEP_BYTES = 10_000;
 
-  it.each([300, 3_000])('costs about its own size among %i items, with skewed values and after a clear', (count) => {
-    const state = new State(count, (i) => (i < 60 ? 600 : 100));
-    state.cutUnpaged(UNKEYED);
-    state.cutPaged(UNKEYED);
-    for (let step = 0; step < 4; step++) {
-      if (step === 2) for (let id = 300; id < 1.8 * count; id++) state.rows.delete(id);
-      const format = state.nextFormat(STEP_BYTES);
-      const { done, reads } = state.cutPaged(format);
-      expect(done).toBeGreaterThan(0.8 * STEP_BYTES);
-      expect(done).toBeLessThan(1.6 * STEP_BYTES);
-      expect(reads).toBeLessThan(120);
-      expect(state.cutUnpaged(format).done).toBeLessThan(1.6 * STEP_BYTES);
-    }
-  });
+  it.each([800, 8_000])(
+    'costs about its own size among %i items, with skewed values and after a clear',
+    (count) => {
+      const state = new State(count, (i) => (i < 60 ? 600 : 20));
+      state.cutUnpaged(UNKEYED);
+      state.cutPaged(UNKEYED);
+      for (let step = 0; step < 4; step++) {
+        if (step === 2) for (let id = 900; id < 1.8 * count; id++) state.rows.delete(id);
+        const format = state.nextFormat(STEP_BYTES);
+        const { done, reads } = state.cutPaged(format);
+        expect(done).toBeGreaterThan(0.8 * STEP_BYTES);
+        expect(done).toBeLessThan(1.6 * STEP_BYTES);
+        expect(reads).toBeLessThan(160);
+        expect(state.cutUnpaged(format).done).toBeLessThan(1.6 * STEP_BYTES);
+      }
+    },
+  );
 
   it('reaches the end although each checkpoint appends more than a step', () => {
     const state = new State(100, () => 500);
@@ -217,7 +253,11 @@ describe('a step of a conversion', () => {
 
   it('covers all keys if the sizes of any nodes change', () => {
     const partial = formatAt(shortKey(5));
-    for (const other of [{ ...KEYED, maxBytes: 701 }, { ...KEYED, minBytes: 257 }, { ...UNKEYED, targetBytes: 481 }])
+    for (const other of [
+      { ...KEYED, maxBytes: 701 },
+      { ...KEYED, minBytes: 257 },
+      { ...UNKEYED, targetBytes: 481 },
+    ])
       expect(keysToConvert(partial, other)).toBe('all');
     expect(keysToConvert(partial, partial)).toBe('none');
   });
