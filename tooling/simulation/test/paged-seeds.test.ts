@@ -5,7 +5,7 @@ import { formatTimeline } from '../src/run/failure.ts';
 import { drawPaged, pagedSeed } from '../src/run/paged-plan.ts';
 import { runPlan } from '../src/run/run-plan.ts';
 import { Totals } from '../src/run/totals.ts';
-import { PAGING_POINTS } from '../src/world/crash-points.ts';
+import { CONVERSION_POINTS, PAGING_POINTS } from '../src/world/crash-points.ts';
 
 /** These seeds are cheap, and together they reach all the `SITUATIONS`. */
 const DEFAULT_SEEDS = [21, 26, 66, 11, 39];
@@ -20,7 +20,9 @@ const SITUATIONS = [
   'local repair',
   'all nodes damaged',
   'oldestVersion raised',
-  ...PAGING_POINTS.map((point) => `paged crash ${point}`),
+  'conversion step',
+  'conversion ended',
+  ...[...PAGING_POINTS, ...CONVERSION_POINTS].map((point) => `paged crash ${point}`),
 ];
 /** A few seeds reach these only by luck, which any change of the product's timing can end. */
 const RARE_SITUATIONS = ['overlay above twice its limit', 'repair from peers', 'paged crash in an install'];

@@ -39,7 +39,7 @@ import { messageLoss } from './message-loss.ts';
 import { duplication, reordering } from './message-reordering.ts';
 import { misdirectedWrite } from './misdirected-write.ts';
 import { oneWayCut } from './one-way-cut.ts';
-import { PAGING_FAULTS } from './paging.ts';
+import { formatDeploy, PAGING_FAULTS } from './paging.ts';
 import { partition } from './partition.ts';
 import { pause } from './pause.ts';
 import { refusedWrite } from './refused-write.ts';
@@ -153,6 +153,7 @@ const SPECIAL_FAULTS: readonly Fault[] = [
   changedStrategies,
   slowLeader,
   ...PAGING_FAULTS,
+  formatDeploy,
   damageEverywhere,
   droppedVersion,
 ];

@@ -44,7 +44,7 @@ const failedViewRead: Fault = {
 };
 
 /** The next paged node to reach a point crashes there. */
-const crashWhilePaging: Fault = {
+export const crashWhilePaging: Fault = {
   name: 'crash while paging',
   draw: (random) => ({
     point: random.pick(PAGING_POINTS),
@@ -57,6 +57,14 @@ const crashWhilePaging: Fault = {
     );
     return noUndo;
   },
+};
+
+/** A node restarts with the program that supports checkpoint format 2, or is rolled back. */
+export const formatDeploy: Fault = {
+  name: 'deploy for format 2',
+  draw: (random, nodes) => ({ target: random.pick(nodes), isUpgrade: true }),
+  inject: (world, { target, isUpgrade }) =>
+    world.formatSwitch?.deploy(world.member(String(target)), isUpgrade === true) ? noUndo : null,
 };
 
 /** The faults that only runs with paging have. */

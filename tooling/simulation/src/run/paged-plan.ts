@@ -4,11 +4,12 @@ import { crashAtInstall } from '../faults/crash-at-install.ts';
 import { fullDisk } from '../faults/full-disk.ts';
 import { isolation } from '../faults/isolation.ts';
 import { kill } from '../faults/kill.ts';
-import { corruptView, PAGING_FAULTS } from '../faults/paging.ts';
+import { corruptView, crashWhilePaging, formatDeploy, PAGING_FAULTS } from '../faults/paging.ts';
 import { damageEverywhere, droppedVersion } from '../faults/repairs.ts';
 import { stateBitFlip } from '../faults/state-bit-flip.ts';
+import { CONVERSION_POINTS } from '../world/crash-points.ts';
 import { nodeIds, type Settings } from '../world/settings.ts';
-import { draw, drawCheckpoints, drawRepeated, type Plan } from './plan.ts';
+import { draw, drawCheckpoints, drawRepeated, type Plan, type PlannedFault } from './plan.ts';
 
 const KIB = 1024;
 const SEED_PREFIX = 'paged-';
@@ -96,5 +97,47 @@ export function drawPaged(seed: string, lengthMs = 15_000): Plan {
   const workloads = [...new Set([...plan.workloads, 'weak reads', 'refusals'])].filter(
     (name) => !UNFIT_WORKLOADS.has(name) && name !== 'quiet group' && !(isSole && name === 'members'),
   );
-  return { settings: { ...settings, ...upgrades }, workloads, faults, lengthMs };
+  return drawFormat({ settings: { ...settings, ...upgrades }, workloads, faults, lengthMs });
+}
+
+/** Keeps a plan in checkpoint format 1, moves it to format 2, or adds a rolling upgrade from one to the other. */
+function drawFormat(plan: Plan): Plan {
+  const { settings } = plan;
+  const { checkpoints, paging } = settings;
+  const random = new SimRandom(`format ${settings.seed}`);
+  const mode = random.pick(['format 1', 'format 2', 'switch', 'switch']);
+  if (mode === 'format 1' || checkpoints === undefined || paging === undefined) return plan;
+  const format = { ...checkpoints.format, version: 2 };
+  if (mode === 'format 2') return { ...plan, settings: { ...settings, checkpoints: { ...checkpoints, format } } };
+  const smaller = { ...format, minBytes: 256, targetBytes: 300 };
+  return {
+    ...plan,
+    settings: {
+      ...settings,
+      // A small overlay makes the conversion take several steps.
+      paging: { ...paging, overlayBytes: [4 * KIB, 4 * KIB, 16 * KIB] },
+      formatSwitch: { format: random.pick([smaller, smaller, smaller, null]) },
+    },
+    faults: [...plan.faults, ...drawSwitchFaults(random, plan)].sort((a, b) => a.at - b.at),
+  };
+}
+
+/** Upgrades each node, some after a rollback, and crashes nodes in the steps of the conversion. */
+function drawSwitchFaults(random: SimRandom, { settings, lengthMs }: Plan): PlannedFault[] {
+  const plan = (from: number, to: number, fault: string, params: PlannedFault['params']): PlannedFault => ({
+    at: Math.round(random.between(from, to) * lengthMs),
+    fault,
+    params,
+    forMs: 0,
+  });
+  const deploys = nodeIds(settings).flatMap((target) => {
+    const deploy = (from: number, to: number, isUpgrade: boolean) =>
+      plan(from, to, formatDeploy.name, { target, isUpgrade });
+    const rollback = random.chance(1 / 4) ? [deploy(0.05, 0.1, true), deploy(0.15, 0.2, false)] : [];
+    return [...rollback, deploy(0.2, 0.5, true)];
+  });
+  const crashes = [...CONVERSION_POINTS, ...CONVERSION_POINTS].map((point) =>
+    plan(0.3, 0.8, crashWhilePaging.name, { ...crashWhilePaging.draw(random, []), point }),
+  );
+  return [...deploys, ...crashes];
 }

@@ -75,6 +75,8 @@ const MAX_EVENTS = 5_000_000;
 const LIVENESS_TIMEOUT_MS = 10 * TIMING.electionMaxMs;
 /** The time allowed for a catch-up by the slowest sync strategy. */
 const ASYNC_FETCH_TIMEOUT_MS = 60_000;
+/** The time allowed for an idle group to convert its checkpoint, with the longest pause between steps. */
+const CONVERSION_TIMEOUT_MS = 90_000;
 /** The time allowed for the operator to resolve state machine failures, and how long a poison command may still be in flight. */
 const OPERATOR_TIMEOUT_MS = 40_000;
 const POISON_IN_FLIGHT_MS = 3_000;
@@ -331,6 +333,8 @@ class Run {
     if (!(await this.#waitForAsyncFetches())) return;
     const known = 'every member has applied the same entries, and removed nodes were notified';
     if (!(await this.#until(known, limitMs, () => this.#hasConverged()))) return;
+    const isConverted = (): boolean => this.#world.formatSwitch?.isSettled() ?? true;
+    if (!(await this.#until('the conversion to format 2 ends', CONVERSION_TIMEOUT_MS, isConverted))) return;
     // With all faults healed, the group must reject a second process that runs on a copy of a node's directory. That takes
     // a second member.
     if (this.#plan.settings.nodes > 1)

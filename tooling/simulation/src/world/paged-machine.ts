@@ -36,12 +36,17 @@ const STATE_SCHEMA = {
 
 type State = WritableState<typeof STATE_SCHEMA>;
 
+/** Some keys share a prefix that is longer than the keys in small inner nodes of checkpoint format 2. */
+function recordKey(number: number): string {
+  return String(number).padStart(number % 10 === 0 ? 80 : 0, '2');
+}
+
 /** Changes the maps that no client sees. Only the roots of checkpoints reveal a mistake here. */
 function changeHiddenMaps({ drafts, notes, records, summaries }: State, id: number): void {
   const key = String((id * 7) % NOTE_COUNT);
   if (id % 5 === 0) notes.delete(key);
   else notes.set(key, `${id} `.repeat(id % 24));
-  const record = String(((id >> 1) * 11) % RECORD_COUNT);
+  const record = recordKey(((id >> 1) * 11) % RECORD_COUNT);
   const isDue = id % RECORD_CHANGE_EVERY === 0;
   if (isDue && id % 3 === 0) records.delete(record);
   else if (isDue || (id % 2 === 0 && !records.has(record))) records.set(record, `${id} `.repeat(id % 50));

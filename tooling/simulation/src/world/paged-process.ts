@@ -130,8 +130,12 @@ export class PagedProcess implements PagedHooks {
     this.root = root;
     this.#world.count(isPrivate ? 'private checkpoint' : 'snapshot stored');
     if (isPrivate) this.#reachCrashPoint('after a private checkpoint is stored');
-    else if (!this.store.manifests().some((each) => each.root === root && each.agreed))
+    else if (!this.store.manifests().some((each) => each.root === root && each.agreed)) {
+      const header = root === null ? undefined : this.#world.oracle.checkpoints.headers.get(root);
+      if (this.#world.formatSwitch?.isStep(header?.anchor.index))
+        this.#reachCrashPoint('after a converting cut, before the agreement');
       this.#reachCrashPoint('after stored, before the agreement');
+    }
   }
 
   misused(what: string): void {
@@ -202,6 +206,7 @@ export class PagedProcess implements PagedHooks {
   /** The status omits a private cut, but only a cut or a sync session puts chunks. */
   #crashPointOfPut(): PagingPoint | null {
     const status = this.#member.group?.status();
+    if (this.#world.formatSwitch?.isStep(status?.checkpoints?.cutting?.marker.index)) return 'during a converting cut';
     if (status?.checkpoints?.cutting != null) return 'during a cut';
     return status === undefined || status.sync?.session != null ? null : 'during a private cut';
   }

@@ -91,6 +91,12 @@ export interface PagingSettings {
   readonly overlayBytes: readonly number[];
 }
 
+/** The settings of a run whose nodes are upgraded from `CheckpointSettings.format` to checkpoint format 2. */
+export interface FormatSwitchSettings {
+  /** The option `format` of an upgraded node, or null for the default. */
+  readonly format: CheckpointFormat | null;
+}
+
 /** The setup of one cluster, sampled from the seed. */
 export interface Settings {
   readonly seed: number | string;
@@ -140,6 +146,8 @@ export interface Settings {
   readonly poison?: PoisonSettings;
   /** This needs `checkpoints`, and gives all nodes a state machine that can be paged. Default: no paging. */
   readonly paging?: PagingSettings;
+  /** This needs `paging`. Default: the format never changes. */
+  readonly formatSwitch?: FormatSwitchSettings;
 }
 
 /** Returns the user-configurable limits of a run. */

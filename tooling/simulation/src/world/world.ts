@@ -26,6 +26,7 @@ import { CrashPoints } from './crash-points.ts';
 import { recoverCluster } from './disaster-recovery.ts';
 import { FaultBudget } from './fault-budget.ts';
 import { FaultyProvider } from './faulty-provider.ts';
+import { FormatSwitch } from './format-switch.ts';
 import { HealthTracker } from './health-tracker.ts';
 import { IdleGroup } from './idle-group.ts';
 import { LiveCopy } from './live-copy.ts';
@@ -105,6 +106,8 @@ export class World {
     kind === 'sync' || kind === 'syncDirectory'
       ? this.random.between(...this.settings.syncMs)
       : this.random.between(0.01, 0.1);
+  /** Null unless the run switches to checkpoint format 2. */
+  readonly formatSwitch: FormatSwitch | null;
   /** Readiness is tracked on only one node per run, because a listener adds a little cost to every event loop turn. */
   readonly #readinessNode: string;
   readonly #exitListeners: ((member: Member) => void)[] = [];
@@ -115,10 +118,12 @@ export class World {
     this.sim = new Simulation({ seed, microtaskTurns: 12, network: { delay, bytesPerMs } });
     this.random = new SimRandom(`world ${seed}`);
     const ids = nodeIds(settings);
+    const formatSwitch = settings.formatSwitch === undefined ? null : new FormatSwitch(this, settings.formatSwitch);
+    this.formatSwitch = formatSwitch;
     this.oracle = new Oracle(
       ids,
       () => this.sim.now,
-      invariants,
+      formatSwitch === null ? invariants : [...invariants, () => formatSwitch],
       (what) => this.note(what),
     );
     const random = new SimRandom(`disorder ${seed}`);
@@ -357,7 +362,7 @@ export class World {
       policy: this.settings.autopilot ? autopilot(AUTOPILOT_DELAYS) : null,
       timing: TIMING,
       ...(leases ? { reads: { lease: {} } } : {}),
-      ...(kept === null ? {} : { checkpoints: { store: kept, ...this.#checkpointOptionsFor(member) } }),
+      ...(kept === null ? {} : { checkpoints: this.#checkpointOptionsFor(member, kept) }),
       limits: { windowBytes, maxAppendBytes, ...this.oracle.bounds.group },
     });
     if (member.isInitial)
@@ -430,18 +435,20 @@ export class World {
     return sessionBytes === undefined ? {} : { windowBytes: sessionBytes };
   }
 
-  #checkpointOptionsFor(member: Member): Omit<CheckpointOptions, 'store'> {
+  #checkpointOptionsFor(member: Member, store: CheckpointOptions['store']): CheckpointOptions {
     const { checkpoints } = this.settings;
-    if (checkpoints === undefined) return {};
+    if (checkpoints === undefined) return { store };
     const { cutBytesPerSecond, smallPacks: _, auto: __, ...options } = checkpoints;
     // Set `divergenceSpan` to 0, so that a node does not stop when it diverges again. Faults may corrupt its state repeatedly.
-    return {
+    const all = {
       ...options,
+      store,
       ...(member.paged === null ? {} : { paging: member.paged.options }),
       divergenceSpan: 0,
       fullEveryMs: 2 * options.abandonMs,
       cutBytesPerSecond: cutBytesPerSecond[this.members.indexOf(member)] ?? 64 * 1024,
     };
+    return this.formatSwitch?.optionsFor(member, all) ?? all;
   }
 
   /**

@@ -44,6 +44,24 @@ export const PAGING_BUGS: readonly Bug[] = [
       marks: { 'no-stored-in-install': 'false' },
     },
   }),
+  ...pagedSeedBugs(/^the checkpoint format advances.* writes a marker of format 2/, {
+    'switch-ignores-old-members': {
+      what: 'A leader converts the checkpoints although a member reports format 1',
+      marks: { 'members-read-format': '1' },
+    },
+    'switch-ignores-learners': {
+      what: 'A leader asks only the voters whether they support format 2',
+      marks: { 'format-members': 'context.consensus.configuration.voters.map(keyOf)' },
+    },
+  }),
+  ...pagedSeedBugs(/^the checkpoint format advances.* falls from/, {
+    'format-forgotten-at-install': {
+      what: 'A node that starts from a checkpoint does not know how far the conversion has got',
+      file: 'packages/raft/src/checkpoints/checkpoints-in-log.ts',
+      find: 'from?.root.format ?? null',
+      replace: 'null',
+    },
+  }),
   ...pagedSeedBugs(/^the overlay is bounded:/, {
     'overlay-never-pauses': {
       what: 'Applying goes on however large the overlay is',
