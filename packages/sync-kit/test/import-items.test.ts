@@ -169,7 +169,11 @@ describe('importItems', () => {
   });
 
   it('rebuilds a checkpoint that is partly converted to format 2', async () => {
-    const unconverted = { fromKey: Buffer.from(item(150).key).toString('hex'), minBytes: 2048, targetBytes: 3072 };
+    const unconverted = {
+      fromKey: Buffer.from(item(150).key).toString('hex'),
+      minBytes: 2048,
+      targetBytes: 3072,
+    };
     const partial = makeCheckpoint(makeItems(300), { ...DEFAULT_CHECKPOINT_FORMAT, version: 2, unconverted });
     const { host, done } = importing(partial);
     await done;

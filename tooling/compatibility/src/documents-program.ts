@@ -68,7 +68,8 @@ const api = {
     const writes = await member.queries.writes(undefined, CALL);
     const texts: unknown[] = [];
     while (texts.length < DOCUMENTS) texts.push(...(await member.queries.page(texts.length, CALL)));
-    for (let write = writes - DOCUMENTS; write < writes; write++) assert.equal(texts[idOf(write)], textOf(write));
+    for (let write = writes - DOCUMENTS; write < writes; write++)
+      assert.equal(texts[idOf(write)], textOf(write));
     return writes;
   },
 

@@ -20,7 +20,13 @@ export interface Checkpoint {
 }
 
 /** Builds a checkpoint of `count` items. The seed changes only one item, so different checkpoints share most of their chunks. */
-export function checkpoint(index: number, seed = index, count = 150, term = 1, format = SMALL_FORMAT): Checkpoint {
+export function checkpoint(
+  index: number,
+  seed = index,
+  count = 150,
+  term = 1,
+  format = SMALL_FORMAT,
+): Checkpoint {
   const random = new SimRandom(`checkpoint ${seed}`);
   const changed = random.below(count);
   const items: SnapshotItem[] = Array.from({ length: count }, (_, i) => {

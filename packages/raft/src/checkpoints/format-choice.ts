@@ -152,9 +152,9 @@ export class FormatChoice {
     const newest = isFormatExplicit ? own.version : NEWEST_CHECKPOINT_VERSION;
     const format = Math.min(newest, storeCheckpointVersion(store));
     if (paging === null) return { format };
-    if (format === 1 || !this.#deps.isCaughtUp()) return { format, convertTo: HOLD };
-    // Without spans, every checkpoint reads the whole state.
-    if (!this.#hasSpans) return { format, convertTo: ALL };
+    if (!this.#deps.isCaughtUp()) return { format, convertTo: HOLD };
+    // Format 1 prevents any step. Without spans, every checkpoint reads the whole state.
+    if (format === 1 || !this.#hasSpans) return { format, convertTo: ALL };
     if (paging.views.format === null)
       return { format, convertTo: this.#deps.checkpointsInLog().agreed === null ? ALL : HOLD };
     const frontier = paging.views.nextFrontier(STEP_FACTOR * paging.overlayBytes) ?? HOLD;

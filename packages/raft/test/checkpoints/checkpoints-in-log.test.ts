@@ -55,7 +55,11 @@ describe('the checkpoint state in the log', () => {
   it('begins with the checkpoint that was loaded, whose outcome comes after it', () => {
     const of = configuration(['a', 'b']);
     const anchor = { at: at(500), root: ROOT };
-    const checkpoints = new CheckpointsInLog({ anchor, root: { time: 9_000, format: DEFAULT_CHECKPOINT_FORMAT }, configuration: genesis(of) });
+    const checkpoints = new CheckpointsInLog({
+      anchor,
+      root: { time: 9_000, format: DEFAULT_CHECKPOINT_FORMAT },
+      configuration: genesis(of),
+    });
     expect(checkpoints.format).toEqual(DEFAULT_CHECKPOINT_FORMAT);
     expect(checkpoints.openMarker).toEqual({ at: at(500), marker: null, configuration: of });
     expect([checkpoints.agreed, checkpoints.lastChangeIndex, checkpoints.markerTime]).toEqual([

@@ -25,9 +25,11 @@ const TIMEOUT_MS = 90_000;
 const POLL = { timeout: TIMEOUT_MS };
 
 const scratch = scratchFolder();
-afterAll(() => console.log(scratch.path));
+afterAll(() => scratch[Symbol.dispose]());
 
 const archive = join(scratch.path, 'archive');
+const keyFile = join(scratch.path, 'group.key');
+writeFileSync(keyFile, SECRETS.key, { mode: 0o600 });
 const programs = {
   new: join(import.meta.dirname, '../../src/documents-program.ts'),
   old: join(releasedPackage(findRelease('0.5.0'), scratch.path), 'documents-program.ts'),
@@ -77,11 +79,15 @@ class Node {
   async backUp() {
     const bytes = new Uint8Array(await (await this.get('/admin/backup?fresh=true')).arrayBuffer());
     const read = async (offset: number, length: number) => bytes.slice(offset, offset + length);
-    const { root } = await verifyBackup({ name: 'backup', length: bytes.length, read }, { hasher: nodeHasher });
+    const { root } = await verifyBackup(
+      { name: 'backup', length: bytes.length, read },
+      { hasher: nodeHasher },
+    );
     const { index } = root.anchor;
     const file = join(scratch.path, `${index}.backup`);
     writeFileSync(file, bytes);
-    const status = async () => (await (await this.get('/status?digest=none')).json()) as { archive: { index: number | null } };
+    const status = async () =>
+      (await (await this.get('/status?digest=none')).json()) as { archive: { index: number | null } };
     await expect.poll(async () => (await status()).archive.index ?? 0, POLL).toBeGreaterThanOrEqual(index);
     return { file, index, format: root.format };
   }
@@ -89,8 +95,8 @@ class Node {
 
 /** Restores a sole voter, and checks its documents. */
 async function restore(name: string, ...source: string[]) {
-  const options = { data: join(scratch.path, name), checkpoints: { keepBytes: 0 } };
-  await smalti('restore', ...source, '--data', options.data);
+  const options = { data: join(scratch.path, name), key: SECRETS.key, checkpoints: { keepBytes: 0 } };
+  await smalti('restore', ...source, '--data', options.data, '--key-file', keyFile);
   const node = launch('new');
   await node.call('open', options);
   return { options, node, writes: await node.call('verify') };
@@ -98,9 +104,15 @@ async function restore(name: string, ...source: string[]) {
 
 it('a paged group of 0.5.0 converts to checkpoint format 2 in a rolling upgrade under load, and all its backups restore', async () => {
   const peers = [await freeAddress(), await freeAddress(), await freeAddress()] as const;
-  const voter = async (id: string, listen: string) => new Node(id, { listen, peers: [...peers], http: await freeAddress() });
-  const joiner = async (id: string) => new Node(id, { id, listen: await freeAddress(), join: [...peers], preference: 'observer' });
-  const voters = [await voter('a', peers[0]), await voter('b', peers[1]), await voter('c', peers[2])] as const;
+  const voter = async (id: string, listen: string) =>
+    new Node(id, { listen, peers: [...peers], http: await freeAddress() });
+  const joiner = async (id: string) =>
+    new Node(id, { id, listen: await freeAddress(), join: [...peers], preference: 'observer' });
+  const voters = [
+    await voter('a', peers[0]),
+    await voter('b', peers[1]),
+    await voter('c', peers[2]),
+  ] as const;
   const [a, b, c] = voters;
   const learner = await joiner('learner');
   const members = [...voters, learner];
@@ -112,12 +124,19 @@ it('a paged group of 0.5.0 converts to checkpoint format 2 in a rolling upgrade 
     const before = await client.call('acknowledged');
     await expect.poll(() => client.call('acknowledged'), POLL).toBeGreaterThan(before + 20);
   }
-  const backUp = async (leader: Node) => ({ minWrites: await client.call('acknowledged'), ...(await leader.backUp()) });
+  const backUp = async (leader: Node) => ({
+    minWrites: await client.call('acknowledged'),
+    ...(await leader.backUp()),
+  });
   const untilLogged = (process: LibraryProcess<Api>, pattern: RegExp) =>
     expect.poll(() => process.call('log'), POLL).toMatch(pattern);
 
   await Promise.all(members.map((node) => node.open()));
-  await client.call('startWriting', voters.map(({ options }) => String(options.http)), SECRETS.password);
+  await client.call(
+    'startWriting',
+    voters.map(({ options }) => String(options.http)),
+    SECRETS.password,
+  );
   await lead(a);
   const before = await backUp(a);
   expect(before.format.version).toBe(1);
@@ -160,7 +179,7 @@ it('a paged group of 0.5.0 converts to checkpoint format 2 in a rolling upgrade 
     expect(await process.call('verify')).toBe(writes);
     await expect.poll(() => process.call('newestCheckpoint'), POLL).toEqual(newest);
   }
-  expect.soft(await logs()).not.toMatch(/diverged|disputed|damaged/);
+  expect(await logs()).not.toMatch(/diverged|disputed|damaged/);
 
   // The group refuses a joiner and a member of 0.5.0. That member's directory stays usable.
   const late = await joiner('late');
@@ -174,7 +193,7 @@ it('a paged group of 0.5.0 converts to checkpoint format 2 in a rolling upgrade 
   expect(await b.process.call('members')).toBe(members.length);
   await c.restart('new', 'kill');
   expect(await c.process.call('verify')).toBe(writes);
-  expect.soft(await c.process.call('log')).not.toMatch(/damaged/);
+  expect(await c.process.call('log')).not.toMatch(/damaged/);
   // A leader that closes uploads the rest of its log.
   await b.process.call('close');
   await Promise.all(members.map((node) => node.process.kill()));
@@ -196,10 +215,10 @@ it('a paged group of 0.5.0 converts to checkpoint format 2 in a rolling upgrade 
   const sole = await restore('sole', archive, '--to', String(after.index - 5));
   expect(sole.writes).toBeGreaterThanOrEqual(writes - 5);
   await sole.node.call('close');
-  expect.soft(await smalti('doctor', sole.options.data).catch(e=>e.stdout+e.stderr)).toMatch(/checkpoints 2, .* after 0\.5\.0/);
+  expect(await smalti('doctor', sole.options.data)).toMatch(/checkpoints 2, .* after 0\.5\.0/);
 
   // Release 0.5.0 takes the checkpoint of a sole voter for damaged, and leaves it intact.
-  await expect.soft(launch('old').call('open', sole.options)).rejects.toThrow(
+  await expect(launch('old').call('open', sole.options)).rejects.toThrow(
     /restore a backup.*unsupported checkpoint format 2/,
   );
   await sole.node.call('open', sole.options);
@@ -222,7 +241,12 @@ it("snapshot sync of 0.5.0 serves and fetches format 2 with today's core", async
     queries: { count: ({ rows }) => [...rows.values()].length },
   });
   const checkpoints = { paging: {}, keepBytes: 0 };
-  const cluster = await new SimCluster({ size: 1, machine: () => machine(), checkpoints, sync: () => [snapshotSync()] }).ready();
+  const cluster = await new SimCluster({
+    size: 1,
+    machine: () => machine(),
+    checkpoints,
+    sync: () => [snapshotSync()],
+  }).ready();
   const { sim } = cluster;
   const { group } = await cluster.untilLeader();
   for (let round = 0; round < 3; round++) {
@@ -233,5 +257,7 @@ it("snapshot sync of 0.5.0 serves and fetches format 2 with today's core", async
   await sim.complete(joiner.group.when.online());
   expect(cluster.syncStatus('n2').totals.done).toBeGreaterThan(0);
   expect(joiner.group.checkpoints.list()).toMatchObject([{ format: 2 }]);
-  expect((await sim.complete(joiner.group.query(machine.query('count', undefined), 'weak'))).result).toBe(1500);
+  expect((await sim.complete(joiner.group.query(machine.query('count', undefined), 'weak'))).result).toBe(
+    1500,
+  );
 });

@@ -47,7 +47,12 @@ export type Options = Omit<CheckpointOptions, 'store'>;
 export class Cluster extends SimCluster<MachineCommand, MachineQuery, unknown, DefinedMachine> {
   readonly logs: string[];
 
-  constructor(size: number, checkpoints: (id: string) => Options, machine: () => DefinedMachine = counters, more: Partial<SimClusterOptions<DefinedMachine>> = {}) {
+  constructor(
+    size: number,
+    checkpoints: (id: string) => Options,
+    machine: () => DefinedMachine = counters,
+    more: Partial<SimClusterOptions<DefinedMachine>> = {},
+  ) {
     const logs: string[] = [];
     const log = (text: string) => void logs.push(text);
     const logger: Logger = { ...silentLogger, warn: log, error: log, with: () => logger };

@@ -32,7 +32,9 @@ class SwitchingCluster extends Cluster {
   async startConversion(): Promise<void> {
     this.oldStores.clear();
     await this.reboot('n3');
-    expect(await this.runUntil(() => this.running.every(({ id }) => this.format(id).version === 2), 20_000)).toBe(true);
+    expect(
+      await this.runUntil(() => this.running.every(({ id }) => this.format(id).version === 2), 20_000),
+    ).toBe(true);
     expect(this.format().unconverted).toBeDefined();
   }
 
@@ -75,6 +77,19 @@ describe('the conversion to checkpoint format 2', () => {
     expect(cluster.format().version).toBe(1);
   });
 
+  it('waits for a learner', async () => {
+    const cluster = await setUp();
+    cluster.oldStores.add('n4');
+    await cluster.boot('n4', { peers: {}, join: ['n1'], preference: 'observer' });
+    await cluster.untilServing('n4');
+    cluster.oldStores.delete('n3');
+    await cluster.reboot('n3');
+    await cluster.untilServing('n3');
+    await cluster.sim.runFor(3_000);
+    await cluster.expectHealthy(ROWS);
+    expect(cluster.format().version).toBe(1);
+  });
+
   it('waits for a member that is down while checkpoints go on, and survives a restart of all members', async () => {
     const cluster = await setUp();
     await cluster.startConversion();
@@ -101,7 +116,8 @@ describe('a node of an older release', () => {
     expect(status('n1').bonds).toHaveLength(1);
     const reasons: string[] = [];
     void (async () => {
-      for await (const event of cluster.member('n2').group.events()) if (event.type === 'unbonded') reasons.push(event.reason);
+      for await (const event of cluster.member('n2').group.events())
+        if (event.type === 'unbonded') reasons.push(event.reason);
     })();
 
     slowDown(cluster, 'n1', 'commit', 10_000);
@@ -114,7 +130,11 @@ describe('a node of an older release', () => {
     await cluster.reboot('n1');
     await cluster.sim.runFor(5_000);
     expect(status('n1')).toMatchObject({ bonds: [], members: [{ id: 'n1' }] });
-    expect(status('n2').refusals.map(({ detail }) => detail).join()).toMatch(/upgrade the older one/);
+    expect(
+      status('n2')
+        .refusals.map(({ detail }) => detail)
+        .join(),
+    ).toMatch(/upgrade the older one/);
   });
 });
 
@@ -136,7 +156,10 @@ describe('after the switch, a store without checkpointVersion', () => {
     await cluster.add(0, 1);
     // The marker is in the log, but the node ends before it has stored the checkpoint.
     slowDown(cluster, 'n1', 'commit', 60_000);
-    cluster.member('n1').group.checkpoints.take().catch(() => {});
+    cluster
+      .member('n1')
+      .group.checkpoints.take()
+      .catch(() => {});
     await cluster.sim.runFor(1_000);
     cluster.oldStores.add('n1');
     await cluster.reboot('n1');

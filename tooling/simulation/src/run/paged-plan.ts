@@ -108,7 +108,8 @@ function drawFormat(plan: Plan): Plan {
   const mode = random.pick(['format 1', 'format 2', 'switch', 'switch']);
   if (mode === 'format 1' || checkpoints === undefined || paging === undefined) return plan;
   const format = { ...checkpoints.format, version: 2 };
-  if (mode === 'format 2') return { ...plan, settings: { ...settings, checkpoints: { ...checkpoints, format } } };
+  if (mode === 'format 2')
+    return { ...plan, settings: { ...settings, checkpoints: { ...checkpoints, format } } };
   const smaller = { ...format, minBytes: 256, targetBytes: 300 };
   return {
     ...plan,

@@ -28,7 +28,10 @@ export const PAGING_POINTS = [
 ] as const;
 
 /** The crash points of a paged node in a step of the conversion to checkpoint format 2. */
-export const CONVERSION_POINTS = ['during a converting cut', 'after a converting cut, before the agreement'] as const;
+export const CONVERSION_POINTS = [
+  'during a converting cut',
+  'after a converting cut, before the agreement',
+] as const;
 
 export type PagingPoint = (typeof PAGING_POINTS)[number] | (typeof CONVERSION_POINTS)[number];
 

@@ -91,8 +91,12 @@ export class FormatSwitch implements Checker {
     const [before, frontier] = [this.#agreed.frontier, frontierOf(header.format)];
     this.#agreed = { index, frontier };
     if (frontier < before)
-      oracle.violate(this.name, `the frontier of ${node} falls from "${before}" to "${frontier}" at ${index}`);
-    if (frontier > before) this.#world.count(frontier === END_FRONTIER ? 'conversion ended' : 'conversion step');
+      oracle.violate(
+        this.name,
+        `the frontier of ${node} falls from "${before}" to "${frontier}" at ${index}`,
+      );
+    if (frontier > before)
+      this.#world.count(frontier === END_FRONTIER ? 'conversion ended' : 'conversion step');
   };
 
   #onFirstStep(node: string, { index }: Entry): void {

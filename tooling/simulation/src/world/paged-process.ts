@@ -206,7 +206,8 @@ export class PagedProcess implements PagedHooks {
   /** The status omits a private cut, but only a cut or a sync session puts chunks. */
   #crashPointOfPut(): PagingPoint | null {
     const status = this.#member.group?.status();
-    if (this.#world.formatSwitch?.isStep(status?.checkpoints?.cutting?.marker.index)) return 'during a converting cut';
+    if (this.#world.formatSwitch?.isStep(status?.checkpoints?.cutting?.marker.index))
+      return 'during a converting cut';
     if (status?.checkpoints?.cutting != null) return 'during a cut';
     return status === undefined || status.sync?.session != null ? null : 'during a private cut';
   }

@@ -118,7 +118,8 @@ export class World {
     this.sim = new Simulation({ seed, microtaskTurns: 12, network: { delay, bytesPerMs } });
     this.random = new SimRandom(`world ${seed}`);
     const ids = nodeIds(settings);
-    const formatSwitch = settings.formatSwitch === undefined ? null : new FormatSwitch(this, settings.formatSwitch);
+    const formatSwitch =
+      settings.formatSwitch === undefined ? null : new FormatSwitch(this, settings.formatSwitch);
     this.formatSwitch = formatSwitch;
     this.oracle = new Oracle(
       ids,

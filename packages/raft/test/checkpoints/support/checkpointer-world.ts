@@ -15,7 +15,13 @@ import {
   toClusterId,
   toGroupId,
 } from '@smalti/core';
-import { CHECKPOINT_VERSION, DEFAULT_CHECKPOINT_FORMAT, decodeOutcome, itemSource, type Marker } from '@smalti/core/checkpoint';
+import {
+  CHECKPOINT_VERSION,
+  DEFAULT_CHECKPOINT_FORMAT,
+  decodeOutcome,
+  itemSource,
+  type Marker,
+} from '@smalti/core/checkpoint';
 import { type EntryDraft, encodeConfiguration, encodeGenesis } from '@smalti/core/internal';
 import { type SimNode, Simulation } from '@smalti/simulator';
 import { MemorySnapshotStore } from '@smalti/storage-memory';

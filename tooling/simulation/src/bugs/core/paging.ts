@@ -4,6 +4,8 @@ import { simulatePaged } from './simulate.ts';
 /** Paged seeds cost more than the others, and most of these bugs show in one of a few. */
 const MAX_SEEDS = 40;
 
+const FORMAT_SWITCH_TESTS = 'tooling/integration-tests/test/paging/format-switch.test.ts';
+
 const pagedSeedBugs = (...args: [RegExp, Parameters<typeof bugsFor>[2]]): Bug[] =>
   bugsFor(simulatePaged, ...args).map((bug) => ({ ...bug, maxSeeds: MAX_SEEDS }));
 
@@ -49,12 +51,14 @@ export const PAGING_BUGS: readonly Bug[] = [
       what: 'A leader converts the checkpoints although a member reports format 1',
       marks: { 'members-read-format': '1' },
     },
+  }),
+  ...bugsFor(FORMAT_SWITCH_TESTS, /waits for a learner/, {
     'switch-ignores-learners': {
       what: 'A leader asks only the voters whether they support format 2',
       marks: { 'format-members': 'context.consensus.configuration.voters.map(keyOf)' },
     },
   }),
-  ...pagedSeedBugs(/^the checkpoint format advances.* falls from/, {
+  ...bugsFor(FORMAT_SWITCH_TESTS, /survives a restart of all members/, {
     'format-forgotten-at-install': {
       what: 'A node that starts from a checkpoint does not know how far the conversion has got',
       file: 'packages/raft/src/checkpoints/checkpoints-in-log.ts',
