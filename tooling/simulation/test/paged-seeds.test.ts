@@ -25,7 +25,12 @@ const SITUATIONS = [
   ...[...PAGING_POINTS, ...CONVERSION_POINTS].map((point) => `paged crash ${point}`),
 ];
 /** A few seeds reach these only by luck, which any change of the product's timing can end. */
-const RARE_SITUATIONS = ['overlay above twice its limit', 'repair from peers', 'paged crash in an install'];
+const RARE_SITUATIONS = [
+  'fetch of a lagging member',
+  'overlay above twice its limit',
+  'repair from peers',
+  'paged crash in an install',
+];
 
 describe('paged nodes violate no invariant', () => {
   const totals = new Totals();
@@ -46,7 +51,7 @@ describe('paged nodes violate no invariant', () => {
 
 it('a failed read of a view switches off no check of the node', async () => {
   const oracles: Oracle[] = [];
-  const outcome = await runPlan(drawPaged(pagedSeed(40)), [
+  const outcome = await runPlan(drawPaged(pagedSeed(3)), [
     (oracle) => {
       oracles.push(oracle);
       return { name: 'captures the oracle' };

@@ -339,15 +339,17 @@ export class Checkpointer {
 
   /** Returns why the agreed checkpoint may not be installed yet, or null. Every install asks before each of its steps. */
   refuseInstall(agreed: Anchor): string | null {
-    // Only a quarantine keeps reads from going back in time.
-    const isPassed = !this.isQuarantined && agreed.at.index <= this.#deps.context.applied().index;
-    if (this.pager !== null && /* mark: install-is-ahead */ isPassed)
-      return `this node has already applied entry ${agreed.at.index}`;
     // Do not delete the differing checkpoint here: the deletion could follow the install's commit, and remove the agreed one instead.
     this.#saveDiffering(agreed);
-    if (this.#unsavedStates.isEmpty) return null;
-    this.#deps.context.wake();
-    return 'this node must first save its own state, which diverged from the majority';
+    if (!this.#unsavedStates.isEmpty) {
+      this.#deps.context.wake();
+      return 'this node must first save its own state, which diverged from the majority';
+    }
+    // Only a quarantine keeps reads from going back in time.
+    const isPassed = !this.isQuarantined && agreed.at.index <= this.#deps.context.applied().index;
+    return /* mark: install-is-ahead */ isPassed
+      ? `this node has already applied entry ${agreed.at.index}`
+      : null;
   }
 
   #warn(text: string): void {

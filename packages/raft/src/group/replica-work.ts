@@ -1,5 +1,5 @@
-import type { ReplayLag } from '../checkpoints/replay-lag.ts';
 import type { Checkpointer } from '../checkpoints/checkpointer.ts';
+import type { ReplayLag } from '../checkpoints/replay-lag.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { Applier } from '../machine/applier.ts';
 import type { SkipsInLog } from '../machine/skips-in-log.ts';

@@ -33,6 +33,13 @@ describe('the checkpoints of a group', () => {
     }
   });
 
+  it('do not replace a state with one that a healthy node has applied', async () => {
+    const world = await createGrownWorld(1);
+    await world.sim.runFor(2_000);
+    const refusals = world.nodes.map((node) => node.checkpointer.refuseInstall(node.announced[0] as Anchor));
+    expect(refusals).toEqual([expect.stringContaining('has already applied')]);
+  });
+
   it.each([false, true])('allow log compaction unless the log would outlast them: %s', async (logLasts) => {
     const world = new CheckpointerWorld(1, { everyEntries: 10, keepBytes: 0 });
     const node = world.at(0);

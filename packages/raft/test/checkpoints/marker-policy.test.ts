@@ -1,6 +1,11 @@
 import type { Index } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { type MarkerView, msUntilMarker, REQUEST_GAP_MS } from '../../src/checkpoints/marker-policy.ts';
+import {
+  isCheckpointCheap,
+  type MarkerView,
+  msUntilMarker,
+  REQUEST_GAP_MS,
+} from '../../src/checkpoints/marker-policy.ts';
 
 const RULES = {
   everyBytes: 4096,
@@ -67,3 +72,25 @@ describe('a marker', () => {
     expect(msUntilMarker(RULES, view({ wanted: 11, wroteAt: 1_000 }))).toBe(0);
   });
 });
+
+it.each([
+  { load: 'hot keys', logMib: 8, entries: 100, overlayMib: 1, viewlessMib: 0, isCheap: true },
+  { load: 'a short log', logMib: 7, entries: 100, overlayMib: 0, viewlessMib: 0, isCheap: false },
+  { load: 'small commands', logMib: 1, entries: 15_000, overlayMib: 0, viewlessMib: 0, isCheap: true },
+  { load: 'scattered keys', logMib: 12, entries: 100, overlayMib: 12, viewlessMib: 0, isCheap: false },
+  {
+    load: 'a machine without spans',
+    logMib: 20,
+    entries: 100,
+    overlayMib: 0,
+    viewlessMib: 100,
+    isCheap: false,
+  },
+])(
+  'an early checkpoint for $load is cheap: $isCheap',
+  ({ logMib, entries, overlayMib, viewlessMib, isCheap }) => {
+    expect(isCheckpointCheap({ bytes: logMib << 20, entries }, overlayMib << 20, viewlessMib << 20)).toBe(
+      isCheap,
+    );
+  },
+);

@@ -1,4 +1,4 @@
-import { cursor } from '@smalti/core';
+import { cursor, type Index } from '@smalti/core';
 import type { StoredCheckpoint } from '@smalti/core/internal';
 import { expect, it } from 'vitest';
 import type { CapturedState } from '../../src/checkpoints/capture.ts';
@@ -6,7 +6,7 @@ import { Pager, type PagerDeps } from '../../src/checkpoints/pager.ts';
 
 it('never calls stored on a snapshot that is older than a stored one of the same state', () => {
   const deps = {
-    paging: { views: { damage: null, open: () => ({}) } },
+    paging: { views: { damage: null, open: () => ({}), adopt() {} } },
     machine: { overlayBytes: 0 },
     applier: {},
   };
@@ -40,4 +40,30 @@ it('forgets a failed private checkpoint when the state is replaced', () => {
   expect(pager.mayApply()).toBe(true);
   pager.reset();
   expect(pager.mayApply()).toBe(false);
+});
+
+it('writes a private checkpoint while writes can still be admitted, and then requests one marker', () => {
+  const deps = {
+    context: { consensus: { configuration: { voters: [], outgoing: [], learners: [] } }, note() {} },
+    paging: { views: { damage: null }, overlayBytes: 100 },
+    machine: { overlayBytes: 151 },
+    applier: {},
+    capture: () => ({}),
+  };
+  const writer = {
+    isIdle: true,
+    waitsForSpace: false,
+    running: null,
+    viewlessBytes: 0,
+    enqueue() {
+      writer.isIdle = false;
+    },
+  };
+  const pager = new Pager(deps as unknown as PagerDeps, () => writer);
+  const log = { bytes: 100, entries: 1, markerIndex: 5 as Index, lastChangeIndex: 6 as Index };
+  pager.poll(0);
+  expect([writer.isIdle, pager.wantsMarker(log)]).toEqual([false, true]);
+  expect(pager.wantsMarker({ ...log, lastChangeIndex: 4 as Index })).toBe(false);
+  pager.onMarkerApplied();
+  expect(pager.wantsMarker(log)).toBe(false);
 });

@@ -1,11 +1,11 @@
 import { type Anchor, cursor, type Index, ORIGIN, type SmaltiError } from '@smalti/core';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { LogSizeEstimator, Pruner } from '../../src/checkpoints/pruner.ts';
+import { LogSizeEstimator, Pruner, type PrunerDeps } from '../../src/checkpoints/pruner.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-function createHarness(keepBytes = 0) {
+function createHarness(keepBytes = 0, deps: Partial<PrunerDeps> = {}) {
   const now = {
     anchor: null as Anchor | null,
     before: null as Anchor | null,
@@ -38,6 +38,7 @@ function createHarness(keepBytes = 0) {
       },
     },
     safeToPrune: () => now.safe as Index | null,
+    ...deps,
   });
   const anchor = (index: number, before = index): void => {
     now.anchor = { at: { index, term: 1 }, root: 'r' } as unknown as Anchor;
@@ -65,6 +66,27 @@ describe('pruning', () => {
       expect(pruned).toEqual([through]);
     }
   });
+
+  it.each([
+    { stateMib: 20, through: 990 },
+    { stateMib: 400, through: 800 },
+    { stateMib: 3_000, through: 744 },
+  ])(
+    'keeps a tail for a paged state of $stateMib MiB, also of an earlier process',
+    ({ stateMib, through }) => {
+      const mib = 2 ** 20;
+      const log = { base: ORIGIN, bytes: 1_000 * mib };
+      const { now, pruner, pruned, anchor, look } = createHarness(0, {
+        log,
+        stateBytes: () => stateMib * mib,
+      });
+      for (let index = 901; index <= 1_000; index++) pruner.onEntryApplied(index as Index, mib);
+      now.safe = 1_000;
+      anchor(999);
+      look();
+      expect(pruned).toEqual([through]);
+    },
+  );
 
   it('does not happen without two checkpoints, or if all strategies abstain', () => {
     const { now, pruned, anchor, look } = createHarness();

@@ -278,6 +278,6 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
 /** Returns the error for a node whose log is complete but whose state must be replaced. */
 function needsCheckpointError(): SmaltiError {
   const message =
-    'the log is complete, but the state is corrupt: a strategy that fetches checkpoints is needed';
+    'the log is complete, but the state is corrupt or far behind: a strategy that fetches checkpoints is needed';
   return new SmaltiError('CANNOT_SYNC', message);
 }

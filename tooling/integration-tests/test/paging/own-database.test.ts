@@ -208,6 +208,66 @@ describe('the full pass', () => {
     },
   );
 
+  it('reads a snapshot that is never stored, because a stored one may serve its view', async () => {
+    const { cluster, id, db } = await setUp(1, { fullEveryMs: PERIOD_MS });
+    const { machine } = cluster.member(id);
+    const create = machine.createSnapshot.bind(machine);
+    machine.createSnapshot = () => {
+      const snapshot = create();
+      const { stored } = snapshot;
+      snapshot.stored = (view) => {
+        snapshot.items = (from, to) => view.items(from, to);
+        stored?.(view);
+      };
+      return snapshot;
+    };
+    db.rows.set(keyOf(100), rowOf(9));
+    await cluster.sim.runFor(2 * PERIOD_MS);
+    expect(db.rebuilds).toBe(1);
+  });
+
+  /** Returns a sole voter whose full pass has just begun, and takes about a second. */
+  async function setUpInFullPass() {
+    const paging = { overlayBytes: 4_096 };
+    const { cluster, id, db } = await setUp(1, { fullEveryMs: PERIOD_MS, cutBytesPerSecond: 65_536, paging });
+    await cluster.add(300, 1_000);
+    await cluster.checkpoint();
+    const { machine, group } = cluster.member(id);
+    const create = machine.createSnapshot.bind(machine);
+    const snapshots = { open: 0 };
+    machine.createSnapshot = () => {
+      const snapshot = create();
+      snapshots.open += 1;
+      const release = () => {
+        snapshots.open -= 1;
+        snapshot.release();
+      };
+      return { ...snapshot, release };
+    };
+    const { root } = db;
+    await cluster.until('a checkpoint is stored', () => db.root !== root, 2 * PERIOD_MS);
+    return { cluster, id, db, group, snapshots };
+  }
+
+  it('delays the vote, but neither writes nor private checkpoints', async () => {
+    const { cluster, db, group, snapshots } = await setUpInFullPass();
+    const marker = group.status().checkpoints?.open?.marker;
+    for (let i = 0; i < 100; i += 10) await cluster.sim.complete(group.execute([i, i + 10, 1]));
+    expect(group.status().checkpoints).toMatchObject({ open: { marker, own: null }, cutting: { marker } });
+    await cluster.expectHealthy(1_101);
+    expect([db.rebuilds, snapshots.open]).toEqual([0, 0]);
+  });
+
+  it('releases its snapshot when the node stops, and is repeated after the restart', async () => {
+    const { cluster, id, db, snapshots } = await setUpInFullPass();
+    await cluster.sim.complete(cluster.member(id).node.close());
+    expect(snapshots.open).toBe(0);
+    db.rows.set(keyOf(100), rowOf(9));
+    await cluster.restart(id);
+    await cluster.expectHealthy(1_001);
+    expect(db.rebuilds).toBe(1);
+  });
+
   it('stops a machine whose commands write past its PagedStore', async () => {
     const { cluster, id, db } = await setUp(1, { fullEveryMs: PERIOD_MS });
     const { machine, group } = cluster.member(id);

@@ -130,6 +130,8 @@ export interface PagedHooks {
   applying(overlayBytes: number): void;
   opened(view: CheckpointView): void;
   stored(view: CheckpointView, isPrivate: boolean): void;
+  /** Called when an install has lowered the index of the last command in the state. */
+  wentBack(from: number, to: number): void;
   /** Called when the runtime breaks its contract with the machine. */
   misused(what: string): void;
 }
@@ -143,6 +145,7 @@ export const UNPAGED_HOOKS: PagedHooks = {
   applying: () => {},
   opened: () => {},
   stored: () => {},
+  wentBack: () => {},
   misused: () => {},
 };
 
@@ -269,6 +272,7 @@ export class PagedKv implements SnapshotStateMachine<KvCommand, string, KvResult
     if (this.#hasFailedRead) this.#minReadIndex = Math.max(this.#minReadIndex, this.#lastIndex);
     this.#hasFailedRead = false;
     const { values, trail } = this.#readAll();
+    if (trail.last < this.#lastIndex) this.#hooks.wentBack(this.#lastIndex, trail.last);
     this.#lastIndex = trail.last;
     this.#listeners.restored(values, trail);
   }

@@ -4,15 +4,20 @@ import { SimRandom } from '@smalti/simulator';
 import type { PagingPoint } from './crash-points.ts';
 import type { Member } from './member.ts';
 import type { PagedHooks } from './paged-machine.ts';
+import { Readiness } from './readiness.ts';
 import type { PagingSettings } from './settings.ts';
 import type { World } from './world.ts';
 
-/** A node applies nothing above this multiple of its overlay's limit, or above the second if it cannot write a checkpoint. */
+/** A node applies nothing above this multiple of its overlay's limit, or above the second in a catch-up or if it cannot write a checkpoint. */
 const OVERLAY_PAUSE_FACTOR = 2;
 const STUCK_PAUSE_FACTOR = 4;
 /** The share of processes whose machine needs full passes, and the share of views that a machine declines. */
 const FULL_PASS_SHARE = 1 / 3;
 const DECLINED_SHARE = 1 / 8;
+/** The share of restarts after which a node's own checkpoints are slow, so that it lags, and how many writes are delayed for how long. */
+const SLOW_CUT_SHARE = 1 / 4;
+const SLOW_PUTS = 3;
+const SLOW_PUT_MS = 2_000;
 /** A view's read fails after this many failed reads of the disk in a row. */
 const READ_ATTEMPTS = 2;
 
@@ -40,8 +45,13 @@ export class PagedProcess implements PagedHooks {
   readonly #random: SimRandom;
   #isInspecting = false;
   #pendingPuts = 0;
+  #slowPutsLeft: number;
+  #isCheckDue = false;
   /** True from the report of damage until the next install. */
   #isDamaged = false;
+  #readiness: Readiness | null = null;
+  /** The term in which the node was found level, with a small overlay. Null if it has installed a state or been offline since. */
+  #caughtUpTerm: number | null = null;
 
   /** Returns null if this start of the node is unpaged. */
   static draw(
@@ -75,6 +85,7 @@ export class PagedProcess implements PagedHooks {
       overlayBytes: random.pick(settings.overlayBytes),
     };
     this.hasFullPasses = random.chance(FULL_PASS_SHARE);
+    this.#slowPutsLeft = member.starts > 1 && random.chance(SLOW_CUT_SHARE) ? SLOW_PUTS : 0;
     this.store = this.#wrapStore(store);
     world.count('paged start');
     world.note(`${member.id} pages with ${JSON.stringify(this.options)}`);
@@ -112,13 +123,36 @@ export class PagedProcess implements PagedHooks {
 
   applying(overlayBytes: number): void {
     const factor = overlayBytes / this.options.overlayBytes;
+    const isCatchingUp = this.#trackCatchUp();
     if (factor <= OVERLAY_PAUSE_FACTOR) return;
     this.#world.count('overlay above twice its limit');
-    if (factor > STUCK_PAUSE_FACTOR || !this.#member.wasFull)
+    if (factor > STUCK_PAUSE_FACTOR || !(this.#member.wasFull || isCatchingUp))
       this.#violate(
         'the overlay is bounded',
         `applies a command with an overlay of ${overlayBytes} bytes, and its limit is ${this.options.overlayBytes}`,
       );
+  }
+
+  /** Returns true if the node may still have the larger overlay of a catch-up. */
+  #trackCatchUp(): boolean {
+    const { group } = this.#member;
+    if (group === null) return true;
+    this.#readiness ??= new Readiness(group, () => {
+      this.#caughtUpTerm = null;
+    });
+    if (!this.#readiness.ready) return true;
+    // The readiness learns of an election only when promises settle.
+    if (this.#caughtUpTerm === this.#world.oracle.mirror(this.#member.id).hard.term) return false;
+    if (this.#isCheckDue) return true;
+    this.#isCheckDue = true;
+    this.#world.sim.schedule(1, 'has a catch-up ended', () => {
+      this.#isCheckDue = false;
+      if (!this.#isAlive()) return;
+      const { term, applied, committed, checkpoints } = group.status();
+      const isSmall = (checkpoints?.paging?.overlayBytes ?? 0) <= this.options.overlayBytes;
+      if (applied.term === term && isSmall && applied.index >= committed.index) this.#caughtUpTerm = term;
+    });
+    return true;
   }
 
   opened({ root }: CheckpointView): void {
@@ -136,6 +170,14 @@ export class PagedProcess implements PagedHooks {
         this.#reachCrashPoint('after a converting cut, before the agreement');
       this.#reachCrashPoint('after stored, before the agreement');
     }
+  }
+
+  wentBack(from: number, to: number): void {
+    if (this.#member.group?.status().checkpoints?.diverged === null)
+      this.#violate(
+        'only a repair sets a state back',
+        `installs the state at ${to} after it has applied ${from}`,
+      );
   }
 
   misused(what: string): void {
@@ -163,6 +205,7 @@ export class PagedProcess implements PagedHooks {
 
   /** Called when a state has been installed. */
   restored(): void {
+    this.#caughtUpTerm = null;
     if (!this.#isDamaged) return;
     this.#isDamaged = false;
     this.#failedChunks.clear();
@@ -191,7 +234,14 @@ export class PagedProcess implements PagedHooks {
         store.put(chunks, (error) => {
           this.#pendingPuts -= 1;
           if (point !== null) this.#reachCrashPoint(point);
-          if (this.#isAlive()) done(error);
+          if (!this.#isAlive()) return;
+          if (point === null || this.#slowPutsLeft-- <= 0) done(error);
+          else
+            this.#world.sim.schedule(
+              SLOW_PUT_MS,
+              'a slow put ends',
+              () => void (this.#isAlive() && done(error)),
+            );
         });
       },
       commit: (manifest, done, onProgress) => store.commit(manifest, done, onProgress),

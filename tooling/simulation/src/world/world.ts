@@ -522,6 +522,10 @@ export class World {
   #createLogger(member: Member, current: () => boolean): Platform['logger'] {
     return {
       ...silentLogger,
+      info: (message) => {
+        if (current() && message.includes('does not gain on the leader'))
+          this.count('fetch of a lagging member');
+      },
       error: (message, fields) => {
         if (!current() || typeof fields?.code !== 'string') return;
         if (fields.index !== undefined && (fields.code === 'DIVERGED' || fields.code === 'OFFLINE')) {

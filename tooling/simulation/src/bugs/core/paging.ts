@@ -116,6 +116,30 @@ export const PAGING_BUGS: readonly Bug[] = [
       marks: { 'repair-joins-log': 'term' },
     },
   }),
+  ...bugsFor('tooling/integration-tests/test/paging/own-database.test.ts', /delays the vote/, {
+    'vote-before-full-pass': {
+      what: "A node votes for a root without comparing it with the machine's own data",
+      marks: { 'check-before-vote': 'Number.NEGATIVE_INFINITY' },
+    },
+  }),
+  ...bugsFor('tooling/integration-tests/test/paging/lagging-member.test.ts', /comes online/, {
+    'lagging-member-only-replays': {
+      what: 'A member that does not gain on its leader never fetches a checkpoint',
+      marks: { 'lag-starts-fetch': 'false' },
+    },
+  }),
+  ...bugsFor('packages/raft/test/checkpoints/checkpointer.test.ts', /that a healthy node has applied/, {
+    'install-behind-applied': {
+      what: 'A node that serves reads installs a checkpoint that its replay has passed',
+      marks: { 'install-is-ahead': 'false' },
+    },
+  }),
+  ...bugsFor('packages/raft/test/checkpoints/replay-lag.test.ts', /leaves its session to a repair/, {
+    'lag-cancels-repair': {
+      what: 'The fetch of a lagging member cancels a session that a repair has taken over',
+      marks: { 'repair-keeps-session': 'false' },
+    },
+  }),
   ...bugsFor('packages/core/test/checkpoint/views.test.ts', /an inner node that overflowed/, {
     'overflowed-node-reused': {
       what: 'A stored inner node that overflowed is reused although the next child has changed',
