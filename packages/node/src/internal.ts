@@ -1,5 +1,6 @@
 /** Shared with `@smalti/server` and `@smalti/cli`. These exports are not a public API and may change in any release. */
 
+export { processHeap } from '@smalti/platform-node/internal';
 export { ArchiveMemory } from './archive/archive-memory.ts';
 export { Archiver, type ArchiverDeps } from './archive/archiver.ts';
 export { isS3Url, openArchive } from './archive/open-archive.ts';
@@ -48,7 +49,6 @@ export {
 export { percentEncoded, queryJson, storedText } from './machine/queue-scan.ts';
 export { findBacklog } from './memory/backlog.ts';
 export { paceCollector } from './memory/collector-pace.ts';
-export { processHeap } from './memory/heap.ts';
 export { allMetrics, histogramBounds } from './metrics/all-metrics.ts';
 export { measure, NodeMetrics } from './metrics/node-metrics.ts';
 export { Recorder } from './metrics/recorder.ts';

@@ -11,6 +11,7 @@ import {
 import { nodeClock } from './clock.ts';
 import { nodeCompressor } from './compressor.ts';
 import { nodeHasher } from './hasher.ts';
+import { processHeap } from './heap.ts';
 import { type LoggerLike, toLogger } from './logger.ts';
 import { nodeRandom } from './random.ts';
 import { NodeScheduler } from './scheduler.ts';
@@ -28,6 +29,8 @@ export interface NodePlatform {
   readonly compressor?: Compressor;
   /** Runs `work`, and terminates it after `ms`, in which case the result is false. Always set by {@link nodePlatform}. */
   readonly watchdog?: ((ms: number, work: () => void) => boolean) | undefined;
+  /** The used bytes and the limit of the heap, both without the young generation. Always set by {@link nodePlatform}. */
+  readonly heap?: { readonly lasting: number; readonly limit: number } | undefined;
 }
 
 /** The options of {@link nodePlatform}. */
@@ -60,6 +63,7 @@ export function nodePlatform(options: NodePlatformOptions = {}): NodePlatform {
     meter: meter === silentMeter ? meter : safeMeter(meter),
     compressor: nodeCompressor,
     watchdog: vmWatchdog(),
+    heap: processHeap,
   };
 }
 

@@ -15,6 +15,7 @@ import {
   type CheckpointOptions,
   createNode,
   type JoinOptions,
+  type Platform,
   type SmaltiNode,
   type SyncStatus,
 } from '@smalti/raft';
@@ -58,6 +59,8 @@ export interface SimClusterOptions<Machine> {
   readonly bonds?: Partial<BondLimits>;
   /** Returns a node's logger at each start. By default nothing is logged. */
   readonly logger?: (id: string) => Logger;
+  /** Returns a node's heap at each start. By default it has none. */
+  readonly heap?: (id: string) => Platform['heap'];
 }
 
 /** The join options that a test may override. */
@@ -102,7 +105,7 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> extends 
     const store = await this.#openStore(id, old?.data ?? null);
     const logger = this.#options.logger?.(id) ?? silentLogger;
     const compressing = this.#options.compresses?.(id) && { compressor: inlineCompressor(ports.scheduler) };
-    const platform = { ...ports, ...compressing, logger, meter: silentMeter };
+    const platform = { ...ports, ...compressing, logger, meter: silentMeter, heap: this.#options.heap?.(id) };
     const bare = this.hub.transport(address, ports);
     const transport = this.#options.tap === undefined ? bare : this.tap.wrap(bare, id);
     const node = createNode({ network: toNetworkId('test'), platform, store, transport });

@@ -70,7 +70,7 @@ async function startMember<Machine extends AnyStateMachine>(
   try {
     member.reportTo(telemetry);
     if (settings.listen === '') await checkAlone(member.group, settings.id, abort);
-    await waitForGroup(member, logger, abort);
+    await waitForGroup(member, logger, abort, Boolean(settings.http));
     if (!isKeyspace(member.machine) || settings.listen === '') await waitForVersion(member.group, abort);
   } catch (error) {
     await member.close().catch(() => {});

@@ -45,11 +45,13 @@ interface AwaitedGroup {
  * what it is waiting for.
  *
  * @throws SmaltiError `MACHINE_FAILED` if the state machine fails, unless an operator can skip the command. That needs a running node.
+ *   A sole member without HTTP also throws if a command has filled its heap, because no operator can reach it.
  */
 export async function waitForGroup(
   member: AwaitedGroup,
   logger: Logger,
   signal: AbortSignal | undefined,
+  servesHttp: boolean,
 ): Promise<void> {
   const logTimer = setInterval(
     () => logger.warn(`waiting for the group: ${member.waitsFor}`),
@@ -61,7 +63,11 @@ export async function waitForGroup(
   const failure = group.when
     .reaches('applied', Number.MAX_SAFE_INTEGER, { signal: over.signal })
     .catch((error) => {
-      if (error.code === 'MACHINE_FAILED' && !group.status().machineFailure?.skippable) over.abort(error);
+      if (error.code !== 'MACHINE_FAILED') return;
+      const { machineFailure, members } = group.status();
+      if (!machineFailure?.skippable) over.abort(error);
+      else if (isHeapFull(error.cause) && members.length === 1 && !servesHttp)
+        over.abort(unreachableForSkip(error.cause, machineFailure.at.index));
     });
   const unlisten = onAbort([signal], (reason) => over.abort(reason));
   try {
@@ -74,6 +80,17 @@ export async function waitForGroup(
     await failure;
     clearInterval(logTimer);
   }
+}
+
+function isHeapFull(cause: unknown): cause is SmaltiError {
+  return cause instanceof SmaltiError && cause.details.reason === 'heap-full';
+}
+
+function unreachableForSkip(cause: SmaltiError, index: number): SmaltiError {
+  const text =
+    `the state machine failed at entry ${index}: ${cause.message}. To skip it, restart with the options http and adminToken, ` +
+    `run \`smalti skip ${index}\` while the node waits, and restart again`;
+  return new SmaltiError('MACHINE_FAILED', text, { cause, details: { ...cause.details, index } });
 }
 
 /**

@@ -1,6 +1,6 @@
 import nodeModule from 'node:module';
 import { setFlagsFromString } from 'node:v8';
-import type { Heap } from './heap.ts';
+import type { Heap } from '@smalti/platform-node/internal';
 
 /** The percentage by which a small heap may grow before the next full collection. This is the most that V8 would choose itself. */
 const GROWTH_PERCENT = 300;

@@ -1,4 +1,4 @@
-import type { Heap } from './heap.ts';
+import type { Heap } from '@smalti/platform-node/internal';
 
 /** A rise of the heap beside the state is doubted if it exceeds this, and this share of the free memory. */
 const MIN_RISE_BYTES = 1024 * 1024;

@@ -1,10 +1,10 @@
 import { backoffMs, type Clock, type Logger, type Timer } from '@smalti/core';
 import type { KvMachine } from '@smalti/keyspace';
+import type { Heap } from '@smalti/platform-node/internal';
 import type { FreeMemory, MemoryUse } from '@smalti/raft';
 import { type KvMemory, UNSHARED_FRACTION } from '../service/kv-memory.ts';
 import type { KvGroup } from '../service/node-service.ts';
 import type { Backlog } from './backlog.ts';
-import type { Heap } from './heap.ts';
 import { HeapMeter } from './heap-meter.ts';
 import { ProcessMeter } from './process-meter.ts';
 

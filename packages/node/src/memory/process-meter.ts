@@ -1,4 +1,4 @@
-import type { Heap } from './heap.ts';
+import type { Heap } from '@smalti/platform-node/internal';
 
 /**
  * Estimates the memory that the whole process needs. Resident memory alone would not do: it may stay high after deletes, although the

@@ -9,6 +9,7 @@ import {
 import { checkMachineDescriptor, serviceOf } from '@smalti/core/internal';
 import { type KvMachine, ScriptPreparer } from '@smalti/keyspace';
 import { inlineCompressor, NodeScheduler, nodeClock, nodePlatform, nodeRandom } from '@smalti/platform-node';
+import { type Heap, processHeap } from '@smalti/platform-node/internal';
 import type { AdminOperation, GroupEvent, LeaveOptions, Platform } from '@smalti/raft';
 import type { EarlierBackups } from '../archive/earlier-backups.ts';
 import type { NodeArchive } from '../archive/node-archive.ts';
@@ -24,7 +25,6 @@ import { gatewayOf } from '../gateway/gateway.ts';
 import { type CallsTo, TypedCalls } from '../gateway/typed-calls.ts';
 import { type AnyGroup, type GroupOf, isKeyspace } from '../machine/node-machine.ts';
 import { findBacklog } from '../memory/backlog.ts';
-import { type Heap, processHeap } from '../memory/heap.ts';
 import { NodeMemory } from '../memory/node-memory.ts';
 import type { NodeMetrics } from '../metrics/node-metrics.ts';
 import { ClusterOverview } from '../overview/cluster-overview.ts';
@@ -315,9 +315,11 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     const { backgroundPercent } = settings.checkpoints;
     if (backgroundPercent !== undefined) scheduler.pacer.setMinShare(backgroundPercent / 100);
     const { ports } = this.#deps;
+    const heap = ports === undefined ? processHeap : this.#deps.heap;
     const platform = {
       ...nodePlatform({ logger, meter: this.metrics.meter }),
       scheduler,
+      heap,
       ...(ports && { ...ports, watchdog: ports.watchdog, compressor: inlineCompressor(ports.scheduler) }),
     };
     const hasOpener = typeof settings.machine === 'object';
@@ -361,7 +363,6 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     saver = checkpoints && (await watch.during(DivergedStates.open(settings.data, checkpoints, platform)));
     const saving = checkpoints && saver && { store: checkpoints, saver };
     this.failed = node.failed;
-    const heap = this.#deps.ports === undefined ? processHeap : this.#deps.heap;
     if (heap !== undefined) this.memory = this.#watchMemory(settings, platform, heap);
     if (settings.data !== '' && !this.#deps.withoutMetrics) this.#directory.watchDisk(platform);
     const loadEngine = () => loadScriptEngine(this.#deps.loadProtocols, logger);

@@ -1,6 +1,6 @@
 import type { LogStore, SnapshotStore } from '@smalti/core';
+import type { Heap } from '@smalti/platform-node/internal';
 import type { Platform } from '@smalti/raft';
-import type { Heap } from '../memory/heap.ts';
 import type { Plugins } from '../plugins/kinds.ts';
 import type { LoadProtocols } from '../servers/protocols.ts';
 

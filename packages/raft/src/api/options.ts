@@ -15,6 +15,11 @@ export interface Platform {
    * service only when that handler reads the state.
    */
   readonly watchdog?: ((ms: number, work: () => void) => boolean) | undefined;
+  /**
+   * The used bytes and the limit of the heap, both without the young generation. With them, a paged node stops its state machine before
+   * the changes of one command exhaust the heap.
+   */
+  readonly heap?: { readonly lasting: number; readonly limit: number } | undefined;
 }
 
 /**

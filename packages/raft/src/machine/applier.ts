@@ -41,6 +41,7 @@ import type { Driver } from '../driver/driver.ts';
 import { decodeCalendarLead } from '../engine/time/calendar.ts';
 import { decodeTimeJump } from '../engine/time/time-jumps.ts';
 import { ActiveVersion } from './active-version.ts';
+import { HeapGuard } from './heap-guard.ts';
 import type { InstallableState } from './machine-calls.ts';
 import { applyAll, discardState, installChecked } from './machine-calls.ts';
 import type { CommandResult, PendingCommands, PendingRequest } from './pending-commands.ts';
@@ -82,7 +83,7 @@ export interface ApplierDeps {
   readonly commands: PendingCommands;
   readonly watches: Watches;
   readonly skipsInLog: SkipsInLog;
-  readonly platform: Pick<Platform, 'clock' | 'scheduler' | 'logger'>;
+  readonly platform: Pick<Platform, 'clock' | 'scheduler' | 'logger' | 'heap'>;
   /** Provides the committed entries that are in memory. */
   readonly driver: Pick<Driver, 'entriesInMemory'>;
   readonly log: Pick<GroupLog, 'read'>;
@@ -110,6 +111,7 @@ export class Applier {
   readonly #skipsInLog: SkipsInLog;
   readonly #watches: Watches;
   readonly #clock: Clock;
+  readonly #heapGuard: HeapGuard | null = null;
   #lastApplied: Cursor;
   #sessions: SessionTable;
   #targetIndex: Index;
@@ -136,6 +138,10 @@ export class Applier {
     this.#sessions = from.sessions;
     this.#targetIndex = from.at.index;
     deps.skipsInLog.appliesFrom(from.at.index);
+    if (deps.platform.heap !== undefined && machine.views !== null) {
+      this.#heapGuard = new HeapGuard(deps.platform.heap, machine);
+      machine.views.beforeSeek = this.#heapGuard.beforeSeek;
+    }
   }
 
   get at(): Cursor {
@@ -440,10 +446,7 @@ export class Applier {
     try {
       const contexts = this.#createContexts(run.length, last);
       begun = true;
-      results =
-        skip === null
-          ? applyAll(this.#machine, this.#decodeCommands(run), contexts)
-          : run.map(() => skippedResult(skip));
+      results = skip === null ? this.#applyCommands(run, contexts) : run.map(() => skippedResult(skip));
     } catch (error) {
       return this.#fail(error, last, begun && !this.#isFromService(first) ? nameOfEntry(last) : null);
     }
@@ -457,6 +460,14 @@ export class Applier {
       this.#pendingCommands.onFeedApplied(own, at);
     }
     return true;
+  }
+
+  #applyCommands(run: readonly RunPart[], contexts: readonly ApplyContext[]): readonly unknown[] {
+    const commands = this.#decodeCommands(run);
+    // The writes of a service fit into one entry, and cannot be skipped.
+    if (this.#heapGuard === null || this.#isFromService(run[0] as RunPart))
+      return applyAll(this.#machine, commands, contexts);
+    return this.#heapGuard.run(() => applyAll(this.#machine, commands, contexts));
   }
 
   /**

@@ -270,7 +270,7 @@ export interface SnapshotStateMachine<Command, Query, Result> extends StateMachi
   openSnapshot?(view: CheckpointView, version: number): Snapshot | null;
   /**
    * With paging, the memory of the changes that no view holds yet, in bytes. The runtime reads it before each entry, and writes a
-   * checkpoint when it exceeds the limit.
+   * checkpoint when it exceeds the limit. It is also read at each `seek` of a command, to protect the heap, so it must be cheap.
    */
   readonly overlayBytes?: number;
   /**

@@ -34,7 +34,9 @@ export interface MachineDiagnostics {
   warnTo(logger: Pick<Logger, 'warn'>): void;
   /** Warns of stored maps that the definition does not declare. It reads the state. */
   checkMaps(): void;
-  /** Returns and forgets the name of the last command, if its handler failed. */
+  /** The name of the last command, if its handler failed. */
+  readonly failedCommand: string | null;
+  /** Returns and forgets {@link failedCommand}. */
   takeFailedCommand(): string | null;
 }
 

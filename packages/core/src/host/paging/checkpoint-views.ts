@@ -41,6 +41,8 @@ export interface StoredCheckpoint {
 export class CheckpointViews {
   /** Called during the read that finds damage, which may be within a call of the state machine. */
   onDamage: () => void = () => {};
+  /** Called before each `seek` of a view. An error reaches the caller of `seek`, and does not count as damage. */
+  beforeSeek: () => void = () => {};
   /** The format of the checkpoint that was adopted last, or null. */
   format: CheckpointFormat | null = null;
   /** The chunks whose read has failed. The store may still claim to have them, so a repair reads them again, and prunes this set. */
@@ -153,11 +155,14 @@ export class CheckpointViews {
    * @param isRepair true if `changesSince` must return null, as it does while there is damage.
    */
   open(checkpoint: StoredCheckpoint | null, isRepair = false): CheckpointView {
-    if (checkpoint === null && this.#initialItems.length > 0) return new InitialView(this.#initialItems);
+    const beforeSeek = (): void => this.beforeSeek();
+    if (checkpoint === null && this.#initialItems.length > 0)
+      return new InitialView(this.#initialItems, beforeSeek);
     const tree = this.#openTree(checkpoint?.root ?? null);
     const view: StoredView = new StoredView(checkpoint, tree, {
       lease: (root) => this.#deps.store.lease(root, Number.MAX_SAFE_INTEGER),
       earlier: isRepair || this.#damage !== null ? () => null : (root) => this.#openEarlierTree(root),
+      beforeSeek,
       failed: (error) => this.report(error),
       released: () => this.#openViews.delete(view),
     });
@@ -230,6 +235,7 @@ export class CheckpointViews {
 interface ViewOwner {
   lease(root: ChunkName): SnapshotLease;
   earlier(root: ChunkName | null): StoredTree | null;
+  beforeSeek(): void;
   failed(error: DamagedChunk): void;
   released(): void;
 }
@@ -261,6 +267,7 @@ class StoredView implements CheckpointView, StoredBase {
   seek(key: Uint8Array): KeyPosition {
     if (!isBytes(key))
       throw new TypeError(`the key of seek is ${describeType(key)}, but must be a Uint8Array`);
+    this.#owner.beforeSeek();
     return this.#guardRead((tree) => tree.seek(key));
   }
 

@@ -8,15 +8,18 @@ export class InitialView implements CheckpointView {
   /** Null would stand for the empty state. No checkpoint has this root, so `changesSince` of a later view returns null for it. */
   readonly root = '0'.repeat(64) as ChunkName;
   readonly length: number;
+  readonly #beforeSeek: () => void;
   /** Null after the release. */
   #items: readonly SnapshotItem[] | null;
 
-  constructor(items: readonly SnapshotItem[]) {
+  constructor(items: readonly SnapshotItem[], beforeSeek: () => void) {
     this.length = items.length;
     this.#items = items;
+    this.#beforeSeek = beforeSeek;
   }
 
   seek(key: Uint8Array): KeyPosition {
+    this.#beforeSeek();
     const items = this.#requireItems();
     let rank = 0;
     for (let end = items.length; rank < end; ) {

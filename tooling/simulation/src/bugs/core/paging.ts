@@ -79,6 +79,16 @@ export const PAGING_BUGS: readonly Bug[] = [
       marks: { 'damage-flag': 'null' },
     },
   }),
+  ...bugsFor(
+    'tooling/integration-tests/test/paging/large-command.test.ts',
+    /only the node with the small heap/,
+    {
+      'caught-heap-stop': {
+        what: 'A handler that catches the error of a full heap leaves its command half applied',
+        marks: { 'caught-heap-stop': 'null' },
+      },
+    },
+  ),
   ...pagedSeedBugs(/^no machine fails:/, {
     'read-error-fails-command': {
       what: 'A failed read counts as a failure of the command, which becomes skippable',

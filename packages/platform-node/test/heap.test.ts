@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest';
-import { oldGenerationLimit, processHeap } from '../../src/memory/heap.ts';
+import { oldGenerationLimit, processHeap } from '../src/heap.ts';
 
 const MIB = 1024 * 1024;
 

@@ -1,0 +1,2 @@
+// These exports exist for Smalti's own packages, and may change in any release.
+export { type Heap, processHeap } from './heap.ts';
