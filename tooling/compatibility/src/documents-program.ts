@@ -33,7 +33,7 @@ const machine = defineMachine({
 
 export default { machine };
 
-type Options = Omit<SmaltiOptions, 'machine'>;
+type Options = Partial<Omit<SmaltiOptions, 'machine'>>;
 
 const logLines: string[] = [];
 const log = (...parts: unknown[]) => void logLines.push(JSON.stringify(parts));
