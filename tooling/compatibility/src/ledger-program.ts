@@ -47,6 +47,12 @@ const definitions = {
   machine: () => smalti.defineMachine(ledger),
   service: () => smalti.defineService({ ...ledger, version: 2, logWritesSince: 2 }),
   serviceOnly: () => smalti.defineService({ ...ledger, version: 2, logWritesSince: 2, oldestVersion: 2 }),
+  /** This handler would change every entry for which it ran again. */
+  edited: () => {
+    const run: typeof append = (state, call, context) => append(state, -1 - call, context);
+    const commands = { append: { schema, run } };
+    return smalti.defineService({ ...ledger, commands, version: 2, logWritesSince: 2, oldestVersion: 2 });
+  },
 };
 export type Definition = keyof typeof definitions;
 
@@ -98,6 +104,7 @@ const api = {
     await Promise.all(writers);
     return replies;
   },
+  append: (call: number) => client.commands.append(call, { timeoutMs: TIMEOUT_MS }),
   callerOfQuery: () => client.queries.caller(undefined),
 };
 

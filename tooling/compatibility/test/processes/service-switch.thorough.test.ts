@@ -116,6 +116,15 @@ it.each([{ paging: false }, { paging: true }])(
     expect(replies[0]?.caller).toBeNull();
     expect(new Set(replies.slice(sentBeforeSwitch).map(({ caller }) => caller))).toEqual(new Set([ADA]));
     expect(await client.call('callerOfQuery')).toBe(ADA);
+
+    // The other nodes drop the old version too. Each node then replays logged writes under an edited handler.
+    for (const node of [a, c]) await node.process.call('checkpoint');
+    for (const node of [a, c]) await restart(node, 'serviceOnly', 'close');
+    const history = [...replies, await client.call('append', 7)];
+    for (const node of nodes) await restart(node, 'edited', 'kill');
+    await client.call('append', 7);
+    for (const node of nodes)
+      expect(await node.process.call('entries')).toEqual([...history, { call: -8, caller: ADA }]);
   },
 );
 
