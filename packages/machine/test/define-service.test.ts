@@ -220,7 +220,7 @@ describe('a round', () => {
     });
     const replica = new ServiceReplica(service, { watchdog });
     expect(replica.round(...Array(9).fill(call(() => (replica.now += 10))))).toEqual([10, 20, 30]);
-    expect(watchdog).toHaveBeenCalledExactlyOnceWith(325, expect.any(Function));
+    expect(watchdog).toHaveBeenCalledExactlyOnceWith(325, expect.any(Function), expect.any(Function));
   });
 
   it('pauses after a long call or query, but not in a stream of short ones', () => {
@@ -484,11 +484,15 @@ describe('the bytes of a service', () => {
     const { commands } = service.codecs;
     const samples = [
       replica.roundCall(replica.hooks.fromOutside('command', raw('run', 1), client)).command,
+      replica.roundCall(replica.hooks.fromOutside('command', raw('run', 1), { ...client, sentAtIndex: 9 }))
+        .command,
       ...replica.log,
     ];
+    expect(samples.map(replica.hooks.sentAtIndex)).toEqual([0, 9, 0, 0]);
     expect(samples.map(hex)).toEqual(
       [
         '000001 0372756e 06 03616e6e 0401',
+        '000001 0372756e 16 09 03616e6e 0401',
         '000002 0372756e 00 0103 01 026d00 036d00ff 02 036d0061 020401 036d0062 00',
         '000003 0372756e 024e4f 03776879',
       ].map((text) => text.replaceAll(' ', '')),

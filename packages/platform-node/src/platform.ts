@@ -27,8 +27,13 @@ export interface NodePlatform {
   readonly meter: Meter;
   /** Always set by {@link nodePlatform}. */
   readonly compressor?: Compressor;
-  /** Runs `work`, and terminates it after `ms`, in which case the result is false. Always set by {@link nodePlatform}. */
-  readonly watchdog?: ((ms: number, work: () => void) => boolean) | undefined;
+  /**
+   * Runs `work`, and terminates it after `ms`, in which case the result is false. Always set by {@link nodePlatform}.
+   * With `onPromise`, it also reports each promise that `work` creates, and makes `process.exit` throw during `work`.
+   */
+  readonly watchdog?:
+    | ((ms: number, work: () => void, onPromise?: (promise: Promise<unknown>) => void) => boolean)
+    | undefined;
   /** The used bytes and the limit of the heap, both without the young generation. Always set by {@link nodePlatform}. */
   readonly heap?: { readonly lasting: number; readonly limit: number } | undefined;
 }

@@ -423,6 +423,9 @@ export namespace smalti {
                 /** Write given. */
                 given?: (Uint8Array|null);
 
+                /** Write sentAtIndex. */
+                sentAtIndex: number;
+
                 /**
                  * Creates a new Write instance using the specified properties.
                  * @param [properties] Properties to set
@@ -472,6 +475,9 @@ export namespace smalti {
 
                     /** Write given */
                     given?: (Uint8Array|null);
+
+                    /** Write sentAtIndex */
+                    sentAtIndex?: (number|null);
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

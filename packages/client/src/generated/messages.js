@@ -718,6 +718,7 @@ export const smalti = $root.smalti = (() => {
                 Write.prototype.command = $util.newBuffer([]);
                 Write.prototype.fill = false;
                 Write.prototype.given = null;
+                Write.prototype.sentAtIndex = 0;
 
                 let $oneOfFields;
 
@@ -750,6 +751,8 @@ export const smalti = $root.smalti = (() => {
                         writer.uint32(40).bool(message.fill);
                     if (message.given != null && $Object.hasOwnProperty.call(message, "given"))
                         writer.uint32(50).bytes(message.given);
+                    if (message.sentAtIndex != null && $Object.hasOwnProperty.call(message, "sentAtIndex") && (typeof message.sentAtIndex === "object" ? message.sentAtIndex.low || message.sentAtIndex.high : message.sentAtIndex !== 0))
+                        writer.uint32(56).uint64(message.sentAtIndex);
                     return writer;
                 };
 
@@ -829,6 +832,15 @@ export const smalti = $root.smalti = (() => {
                                     break;
                                 message.given = reader.bytes();
                                 message._given = "given";
+                                continue;
+                            }
+                        case 7: {
+                                if (wireType !== 0)
+                                    break;
+                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                                    message.sentAtIndex = value;
+                                else
+                                    delete message.sentAtIndex;
                                 continue;
                             }
                         }

@@ -6,7 +6,7 @@ import { NEEDS_VERSION_MESSAGE } from '../handler-machine.ts';
 import { type Handler, type HandlerTable, HIDDEN_PREFIX, type Operation } from '../handler-table.ts';
 import type { InputSchema } from '../types.ts';
 import { inputCodec, valueCodec } from '../value-codec.ts';
-import { asCall, describeNonCall, type ServiceCall, serviceCall } from './codecs.ts';
+import { asCall, describeNonCall, markResent, type ServiceCall, serviceCall } from './codecs.ts';
 import { OwnRejection } from './failures.ts';
 import { CallFlag } from './raw-call.ts';
 
@@ -40,7 +40,8 @@ export function stampOrigin(
     (isHttp ? CallFlag.http : 0) |
     (hasMachineForm && given === null ? CallFlag.schemaOutput : 0);
   const input = hasMachineForm && given !== null && given.length > 0 ? new Uint8Array(given) : call.input;
-  return serviceCall(name, input, flags, /* mark: verified-caller */ origin.caller ?? '');
+  const stamped = serviceCall(name, input, flags, /* mark: verified-caller */ origin.caller ?? '');
+  return markResent(stamped, origin.sentAtIndex);
 }
 
 /** @throws SmaltiError `ENCODING` for logged writes, and for any other value that is not a call. */

@@ -16,6 +16,7 @@ export interface ServiceCall extends MachineCommand {
   readonly form: typeof Form.call;
   readonly flags: number;
   readonly caller: string;
+  readonly sentAtIndex?: number;
 }
 
 /** The leader logs this form for a run that takes effect. */
@@ -61,6 +62,25 @@ export function serviceCall(name: string, input: Uint8Array, flags: number, call
   return { form: Form.call, name, since: 1, input, flags, caller };
 }
 
+/** Returns the call unchanged if `sentAtIndex` is 0. */
+export function markResent(call: ServiceCall, sentAtIndex = 0): ServiceCall {
+  return sentAtIndex === 0 ? call : { ...call, flags: call.flags | CallFlag.resent, sentAtIndex };
+}
+
+/** Implements `ServiceHooks.sentAtIndex`. It runs for every call, and so decodes nothing else. */
+export function readSentAtIndex(bytes: Uint8Array): number {
+  if (bytes[0] !== 0 || bytes[2] !== Form.call) return 0;
+  try {
+    const reader = new ValueReader(bytes);
+    reader.skip(3);
+    reader.skip(reader.varint());
+    return reader.u8() & CallFlag.resent ? reader.varint() : 0;
+  } catch {
+    // The round rejects a malformed call.
+    return 0;
+  }
+}
+
 /** Returns a call in the form of a service, or null for any other value, such as logged writes. */
 export function asCall(value: unknown): ServiceCall | null {
   if (!isEncodable(value)) return null;
@@ -94,7 +114,7 @@ export function encodeCommand(command: ServiceCommand): Uint8Array {
   if (!isEncodable(command)) throw new TypeError(describeNonCall('command'));
   switch (command.form) {
     case Form.call:
-      return encodeCall(command, command.flags, command.caller);
+      return encodeCall(command, command.flags, command.caller, command.sentAtIndex);
     case Form.writes:
       return encodeWrites(command.name, command.outcome, valueCodec.encode(command.result), command);
     case Form.rejection:
@@ -112,8 +132,9 @@ export function decodeCommand(bytes: Uint8Array): ServiceCommand {
   const name = readCallName(reader);
   if (form === Form.call) {
     const flags = reader.u8();
+    const sentAtIndex = flags & CallFlag.resent ? reader.varint() : 0;
     const caller = readName(reader);
-    return serviceCall(name, copyRest(reader), flags, caller);
+    return markResent(serviceCall(name, copyRest(reader), flags, caller), sentAtIndex);
   }
   if (form === Form.writes) return readWrites(reader, bytes, name);
   if (form !== Form.rejection) throw new DecodeError(`a service has no command of the form ${form}`, 2);

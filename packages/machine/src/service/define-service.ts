@@ -18,8 +18,10 @@ import type { CallerOptions, ServiceDeclaration, ServiceDefinition } from './typ
  * A live query waits for the end of those 10 seconds instead of failing.
  * After handlers have blocked a node for about a third of the limit or more, that node starts none for three times as long.
  *
- * Smalti cannot contain a fault that ends the process, such as an exhausted heap, or an exception in a timer or an async callback that a
- * handler has started. Such a call can end one leader after another.
+ * On Node.js, `process.exit()` throws in a command or a query, and the rejection of a promise that one creates is only logged. Smalti cannot
+ * contain an exhausted heap, an `exit` that was imported by name, or an exception in a timer. Such a command is dropped after two lost
+ * leaders, or three if its client reaches no node during the first election. A client resends a query until its timeout, and a live query
+ * until it is closed. A client of release 0.5.0 also resends a command until its timeout.
  *
  * @throws SmaltiError `BAD_OPTION` if the declaration is invalid.
  * @example

@@ -129,22 +129,35 @@ export class FaultLog {
       this.report(handler, { frames: '', ...toFailure(`a schema in the call of ${handler}`, thrown) }),
     );
     if (frames === undefined) return;
-    if (this.#faults.size > MAX_REMEMBERED_FAULTS) this.#faults.clear();
-    const place = `${handler} ${reason}${frames}`;
-    const fault = this.#faults.get(place);
-    const now = this.#host.clock.now();
-    if (fault !== undefined && now - fault.loggedAt < LOG_INTERVAL_MS) {
-      fault.count += 1;
-      return;
-    }
-    this.#faults.set(place, { loggedAt: now, count: 0 });
+    const count = this.#countRepeats(`${handler} ${reason}${frames}`);
+    if (count === 0) return;
     this.#log('error', message, {
       handler,
       ...(task === undefined ? {} : { task }),
       reason,
-      count: 1 + (fault?.count ?? 0),
+      count,
       ...(frames === '' ? {} : { stack: message + frames }),
     });
+  }
+
+  reportAbandoned(handler: string): void {
+    const count = this.#countRepeats(handler);
+    if (count === 0) return;
+    const message = `a call of the command ${handler} is not run again, because two leaders were lost while it was pending. If their processes crashed, check whether its handler exhausts the heap or throws in a callback`;
+    this.#log('warn', message, { handler, count });
+  }
+
+  /** Returns how often a fault has occurred since it was last logged, or 0 if it is too early to log it again. */
+  #countRepeats(place: string): number {
+    if (this.#faults.size > MAX_REMEMBERED_FAULTS) this.#faults.clear();
+    const fault = this.#faults.get(place);
+    const now = this.#host.clock.now();
+    if (fault !== undefined && now - fault.loggedAt < LOG_INTERVAL_MS) {
+      fault.count += 1;
+      return 0;
+    }
+    this.#faults.set(place, { loggedAt: now, count: 0 });
+    return 1 + (fault?.count ?? 0);
   }
 
   /** Warns of a task that gets no further attempt. */

@@ -90,7 +90,8 @@ export class LimitedRuns {
       failures.push([call.name, failure]);
       return batch.fail(call, failure);
     };
-    const isFinished = slice.watch(() => this.#runCalls(batch, slice, outcomes, fail));
+    const isFinished = slice.watch(batch.kind, () => this.#runCalls(batch, slice, outcomes, fail));
+    this.#catchRejections(batch.kind, slice, failures);
     // A termination or a stack overflow may have interrupted an update of the cache.
     if (!isFinished || failures.some(([, failure]) => isStackOverflow(failure))) pagedReads?.clearCache();
     this.#countBlock(batch.kind, Math.min(slice.elapsedMs, slice.hardLimitMs));
@@ -110,6 +111,21 @@ export class LimitedRuns {
     const callAt = (index: number) => (index === 0 ? call : null);
     const [outcome] = this.run<Result | Failure>({ kind, callAt, run, fail: (_call, failure) => failure });
     return outcome ?? this.#timeoutOf(kind, call);
+  }
+
+  /** An unhandled rejection would end the process. It comes too late to fail its call, so each handler's first one is logged. */
+  #catchRejections(kind: RunKind, { promises }: TimeSlice, failures: readonly [string, Failure][]): void {
+    for (const [name, created] of promises) {
+      let isLogged = failures.some(([each, { schemaPromise }]) => each === name && schemaPromise);
+      const report = (thrown: unknown): void => {
+        if (isLogged) return;
+        isLogged = true;
+        const failure = toFailure(`asynchronous code that the ${kind} ${name} started`, thrown);
+        const message = `${failure.message}. Do asynchronous work in an action`;
+        this.faults.report(name, { frames: '', ...failure, message });
+      };
+      for (const promise of created) catchRejection(promise, report);
+    }
   }
 
   /** The time slices of one turn add up, as when many actions start together. */
@@ -211,6 +227,8 @@ class TimeSlice {
   /** Stays true even if the handler catches the exception of {@link beforeRead}. */
   hasOverrun = false;
   current: { readonly call: ServiceCall; readonly index: number } | null = null;
+  /** The promises that the calls have created, by the name of their handler. */
+  readonly promises = new Map<string, Promise<unknown>[]>();
   readonly hardLimitMs: number;
   readonly #host: ServiceHost;
   readonly #budgetMs: number;
@@ -235,18 +253,25 @@ class TimeSlice {
   }
 
   /** Returns false if the watchdog has terminated the work. */
-  watch(work: () => void): boolean {
+  watch(kind: RunKind, work: () => void): boolean {
     const { watchdog, pagedReads } = this.#host;
     let isFinished = true;
     const watched = (): void => {
       if (watchdog === undefined) work();
-      else isFinished = watchdog(this.hardLimitMs, work);
+      else isFinished = watchdog(this.hardLimitMs, work, kind === 'action' ? undefined : this.#addPromise);
     };
     // Inside the watchdog, a termination would skip the cleanup of `speculate`.
     if (pagedReads === null) watched();
     else pagedReads.speculate(watched);
     return isFinished;
   }
+
+  readonly #addPromise = (promise: Promise<unknown>): void => {
+    const name = this.current?.call.name ?? '';
+    const created = this.promises.get(name);
+    if (created === undefined) this.promises.set(name, [promise]);
+    else created.push(promise);
+  };
 
   /** Returns false if it is too late for another call. */
   start(call: ServiceCall, index: number): boolean {
@@ -271,6 +296,15 @@ class TimeSlice {
 
   #exceedsLimit(now: number): boolean {
     return now - this.#callStartedAt - this.#diskMs > this.#host.maxMs;
+  }
+}
+
+function catchRejection(promise: Promise<unknown>, report: (thrown: unknown) => void): void {
+  try {
+    // The `then` of a lazy subclass would start its work.
+    void Promise.prototype.then.call(promise, undefined, report);
+  } catch {
+    // The constructor of a subclass may refuse the standard argument.
   }
 }
 

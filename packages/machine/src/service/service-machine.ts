@@ -19,7 +19,14 @@ import { encodeStored, valueCodec } from '../value-codec.ts';
 import { loggableCommand, pendingSchema, replicatedContext, toMachineCommand } from './before-switch.ts';
 import { CallCounts } from './call-counts.ts';
 import { checkedInput, encodeResult, findHandler, findOperation, requireCall, stampOrigin } from './calls.ts';
-import { asCall, type LoggedWrites, type ServiceCall, type ServiceCommand } from './codecs.ts';
+import {
+  asCall,
+  decodeCommand,
+  type LoggedWrites,
+  readSentAtIndex,
+  type ServiceCall,
+  type ServiceCommand,
+} from './codecs.ts';
 import { toError, toFailure } from './failures.ts';
 import { LimitedRuns } from './limited-runs.ts';
 import { LiveReads, MarkingScope } from './live-reads.ts';
@@ -98,6 +105,16 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     return this.logsWrites
       ? /* mark: outgoing-call */ command
       : toMachineCommand(this.#table, this.#attached.runs, call);
+  }
+
+  readonly sentAtIndex = readSentAtIndex;
+
+  reportAbandoned(command: Uint8Array): void {
+    try {
+      this.#attached.runs.faults.reportAbandoned(decodeCommand(command).name);
+    } catch {
+      // No handler has run for a malformed call.
+    }
   }
 
   lead(leadership: Leadership): void {

@@ -139,8 +139,11 @@ export function readOvertaken(): GroupError {
 }
 
 /** The command's outcome was requested before the command arrived. That request consumed the command's sequence number. */
-export function sequenceConsumed(id: CommandId | null): GroupError {
-  const text = `sequence number ${id?.sequence} of the client session was cancelled before this command arrived: it was not applied`;
+export function sequenceConsumed(id: CommandId | null, runsOnLeader = false): GroupError {
+  const hint = runsOnLeader
+    ? '. That happens after two lost leaders, because the command may have crashed them: see the logs of the nodes before you retry'
+    : '';
+  const text = `sequence number ${id?.sequence} of the client session was cancelled before this command arrived: it was not applied${hint}`;
   return commandError('OVERTAKEN', text, 'not-applied', id);
 }
 

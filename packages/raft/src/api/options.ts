@@ -13,8 +13,11 @@ export interface Platform {
   /**
    * Runs `work`, and terminates it after `ms`, in which case the result is false. Without a watchdog, the time limit ends a handler of a
    * service only when that handler reads the state.
+   * With `onPromise`, it also reports each promise that `work` creates, and makes `process.exit` throw during `work`.
    */
-  readonly watchdog?: ((ms: number, work: () => void) => boolean) | undefined;
+  readonly watchdog?:
+    | ((ms: number, work: () => void, onPromise?: (promise: Promise<unknown>) => void) => boolean)
+    | undefined;
   /**
    * The used bytes and the limit of the heap, both without the young generation. With them, a paged node stops its state machine before
    * the changes of one command exhaust the heap.

@@ -25,7 +25,8 @@ export function toRequestEnd(request: Request, result: CommandResult): RequestEn
     case 'filled':
       // For a `Group.outcome` request, this result is not an error: it means that the command was not applied.
       return {
-        error: request.kind.type === 'fill' ? null : sequenceConsumed(commandIdOf(request)),
+        error:
+          request.kind.type === 'fill' ? null : sequenceConsumed(commandIdOf(request), request.unprepared),
         settlement: null,
       };
     case 'gone':

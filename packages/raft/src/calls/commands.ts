@@ -52,7 +52,12 @@ export const ENVELOPE_BUFFER_BYTES = 16 * 1024;
  * A command that the leader must prepare (a script, or a call of a service) may itself crash leaders. It is no longer resent once this
  * many leaders were lost before it was applied.
  */
-const MAX_LOST_LEADERS = 2;
+export const MAX_LOST_LEADERS = 2;
+
+interface Preparation extends Pick<CommandPreparer<unknown>, 'wants' | 'slowCommands'> {
+  /** Receives each command that has reached {@link MAX_LOST_LEADERS}. */
+  reportAbandoned?(command: Uint8Array): void;
+}
 
 /** Creates a caller's error from its command's outcome and id. */
 export type CreateCallerError = (outcome: Outcome, id: CommandId | null) => SmaltiError;
@@ -72,7 +77,7 @@ export class Commands implements PendingCommands {
   readonly origin: string;
   readonly #context: Pick<GroupContext, 'platform' | 'limits' | 'applied' | 'offlineReason' | 'wake'>;
   readonly #admission: Admission;
-  readonly #preparer: Pick<CommandPreparer<unknown>, 'wants' | 'slowCommands'> | undefined;
+  readonly #preparer: Preparation | undefined;
   /** The number of pending requests that the leader must prepare. */
   #unpreparedCount = 0;
   /** Null if the group has no slow commands. */
@@ -96,7 +101,7 @@ export class Commands implements PendingCommands {
     origin: string,
     context: Pick<GroupContext, 'platform' | 'limits' | 'applied' | 'offlineReason' | 'wake'>,
     admission: Admission,
-    preparer?: Pick<CommandPreparer<unknown>, 'wants' | 'slowCommands'>,
+    preparer?: Preparation,
   ) {
     this.#preparer = preparer;
     const release = (requests: readonly Request[]): void => {
@@ -344,8 +349,10 @@ export class Commands implements PendingCommands {
     // These commands may have crashed leaders, so each is replaced with a no-op (a fill). The caller keeps waiting. If an earlier copy
     // of the command was logged, the caller gets that copy's result. Otherwise the no-op is applied, which shows that no copy was
     // logged.
-    for (const request of suspects)
+    for (const request of suspects) {
+      for (const command of request.commands) this.#preparer?.reportAbandoned?.(command);
       if (!this.#replaceWithFill(request)) this.fail(request, unknownOutcome(commandIdOf(request), null));
+    }
   }
 
   /** Assigns a request's sequence number when it is first dequeued. @returns the payloads of its entries. */

@@ -1,4 +1,4 @@
-import { ByteWriter, EntryKind, type Index, type Timer } from '@smalti/core';
+import { ByteWriter, type Cursor, EntryKind, type Index, type Timer } from '@smalti/core';
 import {
   decodeEnvelope,
   type EntryDraft,
@@ -11,7 +11,7 @@ import type { ProposalPosition } from '../engine/io.ts';
 import type { RunPart } from '../machine/run-assembly.ts';
 import type { Health } from '../status/health.ts';
 import type { Capacity } from './backlog.ts';
-import { ENVELOPE_BUFFER_BYTES } from './commands.ts';
+import { ENVELOPE_BUFFER_BYTES, MAX_LOST_LEADERS } from './commands.ts';
 import { type ForkedReplica, reserveLogEnd } from './log-end-fork.ts';
 import { PLAIN_ROUND, type PreparedRound, type RoundDeps } from './prepared-round.ts';
 
@@ -44,6 +44,8 @@ export class ServiceRounds {
   open(capacity: Capacity): PreparedRound | null {
     const { replica } = this.#deps;
     if (replica === null || !this.#isStateUsable(replica)) return null;
+    // Later leaders count this one by its committed entry, even if its first handler ends the process.
+    if (replica.applier.at.term !== replica.driver.term) return null;
     if (this.#service.pauseMs() > 0) {
       this.#wakeAfterPause();
       return null;
@@ -51,7 +53,7 @@ export class ServiceRounds {
     const position = reserveLogEnd(replica)?.position;
     if (position === undefined) return null;
     const rewrite = (drafts: EntryDraft[]): void => {
-      const calls = listCalls(replica, position, drafts);
+      const calls = listCalls(replica, position, drafts, (command) => this.#abandons(replica, command));
       if (calls.length === 0) return;
       drafts.length = this.#replaceCalls(drafts, calls, this.#prepare(replica, calls, capacity));
       // Without a proposal, nothing else would start the next round.
@@ -69,6 +71,20 @@ export class ServiceRounds {
     const { health, options } = this.#deps;
     if (stopped || paused || version.current < version.supported.oldest) return false;
     return health.isReadable && !options.machine.isDamaged;
+  }
+
+  /**
+   * Returns true, and logs a warning, if too many leaders were lost since a client first sent the command. A client resends through other
+   * nodes, so only the log has that count.
+   */
+  #abandons({ driver }: ForkedReplica, command: Uint8Array): boolean {
+    const sentAtIndex = this.#service.sentAtIndex(command);
+    if (sentAtIndex === 0) return false;
+    let end: Cursor | null = driver.last;
+    for (let lost = 0; lost < MAX_LOST_LEADERS && end !== null; lost++) end = driver.lastBeforeTerm(end.term);
+    if (end === null || end.index < sentAtIndex) return false;
+    this.#service.reportAbandoned(command);
+    return true;
   }
 
   /** Returns the commands to log for the first calls. */
@@ -113,11 +129,15 @@ export class ServiceRounds {
   }
 }
 
-/** Lists the commands among the drafts, and predicts which of them the client sessions will let take effect. */
+/**
+ * Lists the commands among the drafts, and predicts which of them the client sessions will let take effect. The draft of an abandoned
+ * command becomes a no-op (a fill).
+ */
 function listCalls(
   { applier, driver }: ForkedReplica,
   { after, stamp }: ProposalPosition,
-  drafts: readonly EntryDraft[],
+  drafts: EntryDraft[],
+  abandons: (command: Uint8Array) => boolean,
 ): DraftedCall[] {
   const sessions = applier.sessions.preview(stamp);
   const entry = { term: driver.term, stamp };
@@ -131,6 +151,10 @@ function listCalls(
       const place = envelope.type === 'command' ? envelope : null;
       // An atomic run uses up its sequence number at its last part.
       const isNext = place !== null && place.part === place.of - 1 && sessions.take(place, index);
+      if (isNext && abandons(place.command)) {
+        drafts[at] = { kind: EntryKind.command, payload: encodeEnvelope({ ...place, type: 'fill' }) };
+        continue;
+      }
       calls.push({
         command: envelope.command,
         context: applier.createContext(index, entry),

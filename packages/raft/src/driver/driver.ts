@@ -250,6 +250,10 @@ export class Driver implements Consensus {
     return this.#engine.termAt(index);
   }
 
+  lastBeforeTerm(term: Term): Cursor | null {
+    return this.#engine.lastBeforeTerm(term);
+  }
+
   entriesInMemory(first: Index, last: Index, maxBytes: number): readonly Entry[] | null {
     return this.#engine.entriesInMemory(first, last, maxBytes);
   }

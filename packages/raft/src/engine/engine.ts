@@ -218,6 +218,13 @@ export class Engine {
     return votersSendClocks(this.#core);
   }
 
+  /** Returns the last entry of an earlier term, or null if the log has none, as after a compaction. */
+  lastBeforeTerm(term: Term): Cursor | null {
+    const { log } = this.#core;
+    const found = log.lastWithTermAtMost(log.last.index, (term - 1) as Term);
+    return found.term < term ? found : null;
+  }
+
   termAt(index: Index): Term | undefined {
     return this.#core.log.termAt(index);
   }

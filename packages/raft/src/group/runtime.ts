@@ -168,7 +168,13 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
     this.service = service;
     this.serviceRounds = service === undefined ? null : new ServiceRounds(this, service);
     this.serviceLeadership = service === undefined ? null : new ServiceLeadership(this, service);
-    const preparation = service === undefined ? options.preparer : { wants: () => service.logsWrites };
+    const preparation =
+      service === undefined
+        ? options.preparer
+        : {
+            wants: () => service.logsWrites,
+            reportAbandoned: (command: Uint8Array) => service.reportAbandoned(command),
+          };
     this.commands = new Commands(options.boot, this, this.admission, preparation);
     this.reads = new Reads(this, this.admission, (id) => this.replica?.read(id));
     this.forwarding = new Forwarding(this, this.commands, this.backlog, this.retry);

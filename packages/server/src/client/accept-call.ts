@@ -1,4 +1,4 @@
-import type { DefinedCall } from '@smalti/core/internal';
+import type { CallOrigin, DefinedCall } from '@smalti/core/internal';
 import { checkedMachineOf } from '@smalti/node/internal';
 import { decodeCommand, decodeQuery } from './call-codec.ts';
 import type { ClientContext } from './client-context.ts';
@@ -21,10 +21,12 @@ export function acceptCommand(
   rights: ClientRights,
   bytes: Uint8Array,
   given: Uint8Array | null = null,
+  sentAtIndex = 0,
 ): AcceptedCommand {
   const { service, serviceHooks } = context;
   const sent = rights.authorized('commands', decodeCommand(service, bytes));
-  const checked = checkCall(context, rights, 'command', sent, bytes, given);
+  const origin = sentAtIndex === 0 ? rights.origin : { ...rights.origin, sentAtIndex };
+  const checked = checkCall(context, origin, 'command', sent, bytes, given);
   // The handle would report a refusal by `outgoing` only after the client's next write had overtaken this one.
   const command = serviceHooks === null ? checked : serviceHooks.outgoing(checked);
   const { length } = command === sent ? bytes : checkedMachineOf(service).commands.encode(command);
@@ -39,13 +41,13 @@ export function acceptQuery(
   given: Uint8Array | null = null,
 ): unknown {
   const sent = rights.authorized('queries', decodeQuery(context.service, bytes));
-  return checkCall(context, rights, 'query', sent, bytes, given);
+  return checkCall(context, rights.origin, 'query', sent, bytes, given);
 }
 
 /** Runs the schema of a defined machine, or records the caller for a service, which runs its schemas together with the handlers. */
 function checkCall(
   { inputChecker, serviceHooks }: ClientContext,
-  rights: ClientRights,
+  origin: CallOrigin,
   kind: 'command' | 'query',
   sent: unknown,
   bytes: Uint8Array,
@@ -53,7 +55,6 @@ function checkCall(
 ): unknown {
   if (inputChecker === null) return sent;
   if (serviceHooks === null) return inputChecker.checked(kind, sent, given);
-  const { origin } = rights;
   // This comes first, so that no schema runs for a call that only members may make.
   const call = serviceHooks.fromOutside(kind, sent as DefinedCall, origin, given);
   const hasServiceForm = bytes[0] === 0;

@@ -167,7 +167,7 @@ export class ClientCalls {
     // A write that waits is offered many times, but decoded and checked once. The ticket may change meanwhile.
     const accept = (): AcceptedCommand => {
       if (accepted === undefined)
-        accepted = acceptCommand(this.#context, this.#rights, write.command, write.given);
+        accepted = acceptCommand(this.#context, this.#rights, write.command, write.given, write.sentAtIndex);
       else this.#rights.authorized('commands', accepted.command);
       return accepted;
     };

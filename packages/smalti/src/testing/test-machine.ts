@@ -18,7 +18,7 @@ export function testWatchdog(): Watchdog | undefined {
   if (process.features.inspector && process.getBuiltinModule('node:inspector').url() !== undefined)
     return undefined;
   const { watchdog } = nodePlatform();
-  return watchdog && ((ms, work) => watchdog(Math.max(ms, MIN_HANDLER_MS), work));
+  return watchdog && ((ms, ...rest) => watchdog(Math.max(ms, MIN_HANDLER_MS), ...rest));
 }
 
 /** Opens and closes the state machines of one test node. Both may use real I/O, so the simulation waits for them. */

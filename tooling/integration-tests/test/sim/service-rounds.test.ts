@@ -29,6 +29,7 @@ class WordService {
   readonly words: string[] = [];
   /** The words that have run in each round. */
   readonly rounds: string[][] = [];
+  readonly abandoned: string[] = [];
   maxRuns = Number.POSITIVE_INFINITY;
   pausedUntil = 0;
   host!: ServiceHost;
@@ -38,6 +39,15 @@ class WordService {
   }
 
   lead(): void {}
+
+  /** A resent word ends with `@INDEX`. */
+  sentAtIndex(command: Uint8Array): number {
+    return Number(textCodec.decode(command).split('@')[1] ?? 0);
+  }
+
+  reportAbandoned(command: Uint8Array): void {
+    this.abandoned.push(textCodec.decode(command));
+  }
 
   outgoing(word: string): string {
     return word.trim();
@@ -254,6 +264,28 @@ describe('the rounds of a service', () => {
       outcome: 'not-applied',
     });
     expect(cluster.running).toHaveLength(3);
+    expect(caller.machine.abandoned).toEqual(['a']);
+  });
+
+  it('run a resent call after one lost leader, but not after two', async () => {
+    const cluster = await new SimCluster<string, string, string, WordService>({
+      size: 5,
+      machine: () => new WordService(),
+    }).ready();
+    const words: string[] = [];
+    for (const word of ['old', 'recent']) {
+      const { id, group } = await cluster.untilLeader();
+      const { at } = await cluster.sim.complete(group.execute('a'));
+      words.push(`${word}@${at.index}`);
+      cluster.kill(id);
+    }
+    const { group, machine } = await cluster.untilLeader();
+    const calls = Promise.allSettled(words.map((word) => group.execute(word)));
+    expect(await cluster.sim.complete(calls)).toMatchObject([
+      { reason: { code: 'OVERTAKEN', outcome: 'not-applied' } },
+      { value: { result: words[1] } },
+    ]);
+    expect(machine.abandoned).toEqual([words[0]]);
   });
 
   it('log nothing that was computed after a failed read, and leave the call to the next leader', async () => {
@@ -270,6 +302,8 @@ describe('the rounds of a service', () => {
         outgoing: (call: unknown) => call,
         pauseMs: () => 0,
         lead() {},
+        sentAtIndex: () => 0,
+        reportAbandoned() {},
         prepare,
       };
       return Object.assign(machine, { [SERVICE]: hooks });

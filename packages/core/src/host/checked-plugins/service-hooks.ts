@@ -13,8 +13,15 @@ export const SERVICE = Symbol.for('smalti.machine.service');
 /** A client that knows only the type of a service sends this text in place of a signature. */
 export const ANY_SERVICE = 'a service from defineService';
 
-/** Runs `work`, and terminates it after `ms`, in which case the result is false. A termination runs no `catch` and no `finally` block. */
-export type Watchdog = (ms: number, work: () => void) => boolean;
+/**
+ * Runs `work`, and terminates it after `ms`, in which case the result is false. A termination runs no `catch` and no `finally` block.
+ * With `onPromise`, it also reports each promise that `work` creates, and makes `process.exit` throw during `work`.
+ */
+export type Watchdog = (
+  ms: number,
+  work: () => void,
+  onPromise?: (promise: Promise<unknown>) => void,
+) => boolean;
 
 /** These are the reasons with which Smalti itself rejects a call of a service. */
 export const ServiceReason = {
@@ -35,6 +42,8 @@ export interface CallOrigin {
   /** True if the caller's writes are refused first when memory runs short. */
   readonly isLimited: boolean;
   readonly via: 'client' | 'http';
+  /** For a command that a client has resent: the log index that the client saw just after its first attempt. */
+  readonly sentAtIndex?: number;
 }
 
 /** A round passes each of its commands to the service in this form. */
@@ -146,6 +155,10 @@ export interface ServiceHooks {
   ): DefinedCall;
   /** Returns a command in the form that every possible leader reads. @throws SmaltiError if it has no such form. */
   outgoing(command: unknown): unknown;
+  /** Returns the {@link CallOrigin.sentAtIndex} of an encoded command, or 0 if it has none. */
+  sentAtIndex(command: Uint8Array): number;
+  /** Logs the name of an encoded command that reaches no further leader, because it may have ended the previous ones. */
+  reportAbandoned(command: Uint8Array): void;
   /** Runs the scheduled tasks until the signal aborts. The node must have applied an entry of its own term. */
   lead(leadership: Leadership): void;
   /** Leader only: returns the group time at which the next task is due, infinity if there is none, or 0 while one is in flight. */

@@ -1,0 +1,92 @@
+import { silentLogger } from '@smalti/core';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { defineService, mapOf } from '../src/index.ts';
+import { testCluster, testService } from '../src/testing.ts';
+
+function leaveRejections(): string {
+  ['a', 'b'].forEach(async (key) => {
+    await key;
+    throw new TypeError('a late mistake');
+  });
+  return 'done';
+}
+
+describe('a handler that would end the process', () => {
+  const machine = defineService({
+    name: 'example.com/fatal',
+    state: {},
+    commands: { quit: () => process.exit(1), leaveRejections },
+    queries: { quit: () => process.exit(1), leaveRejections },
+  });
+
+  it.each(['commands', 'queries'] as const)('fails only its call at process.exit in %s', async (kind) => {
+    const { exit } = process;
+    await expect(testService(machine, { logger: silentLogger })[kind].quit()).rejects.toThrow(
+      'quit threw Error: a handler must not call process.exit',
+    );
+    expect(process.exit).toBe(exit);
+  });
+
+  it.each(['commands', 'queries'] as const)('has its rejected promises logged in %s', async (kind) => {
+    const message = await new Promise<string>((error) => {
+      void testService(machine, { logger: { ...console, error } })[kind].leaveRejections();
+    });
+    expect(message).toContain('leaveRejections started threw TypeError: a late mistake');
+  });
+});
+
+describe('a command of a client', { timeout: 60_000 }, () => {
+  const options = { timeoutMs: 60_000 };
+
+  /** The first `fatalRuns` runs of `add` crash their leader. */
+  async function start(fatalRuns: number) {
+    const running = new Set(['n1', 'n2', 'n3', 'n4', 'n5']);
+    const warn = vi.fn();
+    let runs = 0;
+    const machine = defineService({
+      name: 'example.com/fatal',
+      state: { counts: mapOf<number>() },
+      commands: {
+        ping: () => 'pong',
+        add({ counts }) {
+          if (++runs <= fatalRuns) crashLeader();
+          return counts.update('n', (n = 0) => n + 1);
+        },
+      },
+    });
+    const logger = { debug() {}, info() {}, warn, error() {} };
+    const cluster = await testCluster({ machine, nodes: running.size, logger });
+    onTestFinished(() => cluster.close());
+    function crashLeader(): void {
+      const id = [...running].find((each) => cluster.node(each).group.status().role === 'leader') as string;
+      running.delete(id);
+      cluster.crash(id);
+    }
+    return { cluster, running, warn };
+  }
+
+  it('ends only two leaders, is logged by name, and leaves the client usable', async () => {
+    const { cluster, running, warn } = await start(Number.POSITIVE_INFINITY);
+    const client = await cluster.connect();
+    await expect(client.commands.add(undefined, options)).rejects.toMatchObject({
+      code: 'OVERTAKEN',
+      outcome: 'not-applied',
+      message: expect.stringContaining('two lost leaders'),
+    });
+    expect(await client.commands.ping()).toBe('pong');
+    expect(running.size).toBe(3);
+    expect(warn.mock.calls.join()).toContain('the command add is not run again');
+  });
+
+  it('survives one lost leader, also after leader changes that the idle client has missed', async () => {
+    const { cluster, running } = await start(1);
+    // The client can reach only n1 at first.
+    cluster.crash('n2');
+    const client = await cluster.connect({ nodes: ['n1', 'n2'] });
+    await client.commands.ping();
+    await cluster.restart('n2');
+    for (const id of ['n3', 'n4', 'n1']) await cluster.run(cluster.node(id).group.members.transfer(id));
+    expect(await client.commands.add(undefined, options)).toBe(1);
+    expect(running.has('n1')).toBe(false);
+  });
+});
