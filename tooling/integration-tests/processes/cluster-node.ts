@@ -61,6 +61,7 @@ export interface NodeStatus {
       readonly agreed: boolean;
     }[];
   } | null;
+  readonly archive?: { readonly logIndex: number | null } | null;
   readonly digest: { readonly index: number; readonly sha256: string } | null;
 }
 

@@ -20,6 +20,13 @@ function loop(): void {
   for (;;);
 }
 
+function leaveRejection(): void {
+  ['a'].forEach(async (key) => {
+    await key;
+    throw new TypeError('a late mistake');
+  });
+}
+
 /** This service has the mistakes that would stop a group whose replicas all ran the handlers. */
 export const faultyService = defineService({
   name: 'example.com/faulty',
@@ -41,6 +48,13 @@ export const faultyService = defineService({
       rows.set(key, 'unfinished');
       loop();
     },
+    exit({ rows }) {
+      rows.clear();
+      process.exit(1);
+    },
+    leaveRejection,
+    /** Ends the process at once, as an exhausted heap does. */
+    crash: () => process.kill(process.pid, 'SIGKILL'),
     recurse: ({ rows }) => descend(rows, 0),
     readWhileUnwinding: ({ rows }) => readWhileUnwinding(rows, 0),
   },
@@ -48,5 +62,6 @@ export const faultyService = defineService({
     size: ({ rows }) => rows.size,
     id: ({ rows }, key: string) => rows.get(key)?.slice(0, 36),
     loop,
+    leaveRejection,
   },
 });

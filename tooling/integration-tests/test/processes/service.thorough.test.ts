@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { until } from '@smalti/config/until';
 import { connectService } from 'smalti';
@@ -10,17 +10,19 @@ import { Program } from '../../processes/program.ts';
 import { type faultyService, RECURSION_ROWS } from '../../src/faulty-service.ts';
 
 const CALL_OPTIONS = { timeoutMs: 60_000 };
+/** Group time differs from this process's clock by less than this. */
+const CLOCK_MARGIN_MS = 500;
 const rejected = (reason: unknown) => ({ code: 'REJECTED', cause: { reason } });
 
-async function connect({ http }: ClusterNode) {
-  const client = await connectService<typeof faultyService>([`ws://${http}`]);
+async function connect(...nodes: ClusterNode[]) {
+  const client = await connectService<typeof faultyService>(nodes.map(({ http }) => `ws://${http}`));
   onTestFinished(() => client.close());
   return client;
 }
 
-/** Starts three nodes from a config module, and connects to their leader. The node `n4` is left for a restore. */
-async function startService(settings: object, env: Record<string, string> = {}) {
-  const cluster = await Cluster.plan({ nodes: 4, joining: true, redis: false, env: () => env });
+/** Starts three nodes from a config module, and connects to their leader. */
+async function startService(settings: object, env: Record<string, string> = {}, hasArchive = false) {
+  const cluster = await Cluster.plan({ nodes: 3, joining: true, redis: false, env: () => env });
   onTestFinished(() => cluster[Symbol.asyncDispose]());
   const config = join(cluster.directory, 'smalti.config.mjs');
   writeFileSync(
@@ -29,17 +31,28 @@ async function startService(settings: object, env: Record<string, string> = {}) 
      export default { machine: faultyService, ...${JSON.stringify(settings)} };`,
   );
   const token = tokenFlags(cluster.directory);
-  const nodes = cluster.nodes.slice(0, 3);
+  const { nodes } = cluster;
   const peers = nodes.map(({ id, listen }) => `${id}=${listen}`).join(',');
-  for (const node of nodes) node.launch(['--config', config, '--peers', peers, ...token]);
+  const archive = join(cluster.directory, 'archive');
+  const flags = [
+    '--config',
+    config,
+    '--peers',
+    peers,
+    ...token,
+    ...(hasArchive ? ['--archive', archive] : []),
+  ];
+  for (const node of nodes) node.launch(flags);
   await Promise.all(nodes.map((node) => node.ready()));
   const leader = await cluster.leader(nodes);
   const client = await connect(leader);
   const { term } = await leader.status();
   const backupFile = join(cluster.directory, 'service.backup');
+  let runs = 0;
   const smalti = async (...args: string[]) => {
-    const program = new Program(args, { log: join(cluster.directory, 'commands.log') });
+    const program = new Program(args, { log: join(cluster.directory, `command-${++runs}.log`) });
     expect((await until(`${args[0]} has ended`, () => program.exit, 60_000)).code, program.output).toBe(0);
+    return program.output;
   };
   const backUp = () =>
     smalti('backup', backupFile, '--fresh', '--http', leader.http, '--token-file', token[1] as string);
@@ -47,7 +60,19 @@ async function startService(settings: object, env: Record<string, string> = {}) 
     for (const node of nodes)
       expect(await node.status()).toMatchObject({ term, leader: leader.id, online: true });
   };
-  return { cluster, nodes, leader, client, config, backupFile, smalti, backUp, expectNoElection };
+  return {
+    cluster,
+    nodes,
+    leader,
+    client,
+    config,
+    flags,
+    archive,
+    backupFile,
+    smalti,
+    backUp,
+    expectNoElection,
+  };
 }
 
 describe('a service on three processes', { timeout: 180_000 }, () => {
@@ -114,24 +139,76 @@ describe('a service on three processes', { timeout: 180_000 }, () => {
     await expectNoElection();
   });
 
-  it('is restored from a backup by a configuration without handlers', async () => {
-    const { cluster, nodes, client, config, backupFile, smalti, backUp } = await startService({
-      timing: SLOW_ELECTIONS,
-    });
-    const id = await client.commands.fill({ key: 'a', length: 36 });
+  it('survives process.exit and rejected promises, and stops resending a call that crashes leaders', async () => {
+    const { nodes, leader, client, flags } = await startService({});
+    await client.commands.fill({ key: 'a', length: 36 });
+    await expect(client.commands.exit()).rejects.toMatchObject(rejected('exception'));
+    await client.commands.leaveRejection();
+    await client.queries.leaveRejection();
+    expect(await client.queries.size()).toBe(1);
+    expect(nodes.filter(({ alive }) => !alive)).toEqual([]);
+    expect(leader.output).toContain('the query leaveRejection started threw TypeError: a late mistake');
+
+    const roaming = await connect(...nodes);
+    const outcome = roaming.commands.crash(undefined, CALL_OPTIONS).catch((error: unknown) => error);
+    await until('two leaders have ended', () => nodes.filter(({ alive }) => !alive).length === 2, 60_000);
+    for (const node of nodes) if (!node.alive) node.launch(flags);
+    expect(await outcome).toMatchObject({ code: 'OVERTAKEN', outcome: 'not-applied' });
+    await roaming.commands.fill({ key: 'b', length: 36 }, CALL_OPTIONS);
+    expect(nodes.filter(({ alive }) => !alive)).toEqual([]);
+    expect(nodes.map(({ output }) => output).join()).toContain('the command crash is not run again');
+  });
+
+  it('is restored from a backup, restored to a time and recovered by a configuration without handlers', async () => {
+    const { cluster, nodes, leader, client, config, archive, backupFile, smalti, backUp } =
+      await startService({ timing: SLOW_ELECTIONS }, {}, true);
+    const write = () => client.commands.fill({ key: 'a', length: 36 });
+    const untilArchived = async () => {
+      const { committed } = await leader.status();
+      await until(
+        'the log is archived',
+        async () => ((await leader.status()).archive?.logIndex ?? 0) >= committed,
+        60_000,
+      );
+    };
+    const backedUp = await write();
     await backUp();
-    for (const node of nodes) await node.kill();
+    await untilArchived();
+    // Only the log has the later writes, and a rejection.
+    const beforeTime = await write();
+    await expect(client.commands.mistake('a')).rejects.toMatchObject(rejected('exception'));
+    const time = Date.now() + CLOCK_MARGIN_MS;
+    await until('the time has passed', () => Date.now() > time + CLOCK_MARGIN_MS);
+    const last = await write();
+    await client.close();
+    await untilArchived();
+    await Promise.all(nodes.map((node) => node.kill()));
+
     const bare = join(cluster.directory, 'bare.config.mjs');
     writeFileSync(
       bare,
       `import { defineService } from '${import.meta.resolve('@smalti/machine')}';
        export default { machine: defineService({ name: 'example.com/faulty', state: {}, commands: {} }) };`,
     );
-    const restored = cluster.node('n4');
-    const place = ['--data', restored.location.data, '--id', restored.id, '--listen', restored.listen];
-    await smalti('restore', backupFile, '--config', bare, ...place, '--key-file', cluster.keyFile);
-    restored.launch(['--config', config, '--bootstrap']);
-    await restored.ready();
-    expect(await (await connect(restored)).queries.id('a')).toBe(id);
+    const common = ['--config', bare, '--key-file', cluster.keyFile];
+    /** Runs a command that creates a data directory, and reads the row from a node on that directory. */
+    const readAfter = async (...command: string[]) => {
+      const data = mkdtempSync(join(cluster.directory, 'restored-'));
+      await smalti(...command, ...common, '--data', data, '--id', leader.id, '--listen', leader.listen);
+      leader.launch(['--config', config, '--bootstrap', '--data', data]);
+      await leader.ready();
+      const reader = await connect(leader);
+      const id = await reader.queries.id('a');
+      await reader.close();
+      await leader.kill();
+      return id;
+    };
+    expect(await readAfter('restore', backupFile)).toBe(backedUp);
+    expect(await readAfter('restore', archive, '--to', new Date(time).toISOString())).toBe(beforeTime);
+    const recover = ['recover', leader.location.data];
+    const { words } = JSON.parse(
+      await smalti(...recover, ...common, '--id', leader.id, '--dry-run', '--json'),
+    );
+    expect(await readAfter(...recover, '--yes', words)).toBe(last);
   });
 });
