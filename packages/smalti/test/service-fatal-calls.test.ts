@@ -4,7 +4,7 @@ import { defineService, mapOf } from '../src/index.ts';
 import { testCluster, testService } from '../src/testing.ts';
 
 function leaveRejections(): string {
-  ['a', 'b'].forEach(async (key) => {
+  void ['a', 'b'].map(async (key) => {
     await key;
     throw new TypeError('a late mistake');
   });

@@ -21,7 +21,7 @@ function loop(): void {
 }
 
 function leaveRejection(): void {
-  ['a'].forEach(async (key) => {
+  void ['a'].map(async (key) => {
     await key;
     throw new TypeError('a late mistake');
   });
