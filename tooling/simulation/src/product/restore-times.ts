@@ -67,12 +67,23 @@ export async function checkTimes(
         !(await looksLikeOutage(history, later, time))
       )
         fail('is refused as ambiguous, although no wrong clock has shown it');
-      if (!points.some(isRight)) fail('is refused without naming that entry');
+      if (!points.some(isRight) && !(areDatesEstimated && (await isMisdated(history, index))))
+        fail('is refused without naming that entry');
       world.count('ambiguous time');
     }
   }
   world.count('restore by time', accepted.length);
   return accepted;
+}
+
+/**
+ * Returns true if an entry with a right time was archived with an estimated lead, as when the leader's clock fell behind before the upload.
+ * The promise asks for a restore by index then.
+ */
+async function isMisdated(history: ArchivedHistory, index: number): Promise<boolean> {
+  for await (const { entries, leadMs } of history.log(NEVER_ABORTED, () => {}))
+    if (entries.some((each) => each.index === index)) return leadMs >= MIN_ESTIMATED_LEAD_MS;
+  return false;
 }
 
 /** Returns true if the lead grew across a later gap, by more than lies between `time` and that gap. */
