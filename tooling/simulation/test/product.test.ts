@@ -21,10 +21,13 @@ const PINNED_SEEDS = [
 const CHOSEN_SEEDS = [35330, 38349, 71420, 27863, 278724, 214992, 315428, 15172, 54069, 14630, 13693, 69291];
 const DEFAULT_SEEDS = [...PINNED_SEEDS, ...CHOSEN_SEEDS];
 /** Together, these seeds reach every situation of the service's workload. */
-const SERVICE_SEEDS = ['service-4', 'paged-service-29'];
-/** A thorough run adds this seed, whose leader runs out of memory. Few fresh seeds have such a leader. */
-const FULL_MEMORY_SERVICE_SEED = 'service-7';
-const RARE_SERVICE_SITUATIONS = ['service outcome too-large', 'service outcome out-of-memory'];
+const SERVICE_SEEDS = ['service-333', 'paged-service-29'];
+/** A thorough run adds these seeds, each for a situation that few fresh seeds reach. */
+const RARE_SERVICE_SEEDS = {
+  'paged-service-19': 'service outcome out-of-memory',
+  'paged-service-35': 'fault missed-wake',
+  'service-104': 'greedy small command with a large write',
+};
 const PROCESSES = 2;
 /** The situations that the faults must cause in every run, and in a thorough one. */
 const FAULT_SITUATIONS = ['close that drains', 'lock held at a close', 'restore by time'];
@@ -91,12 +94,12 @@ describe('the simulation of the whole product', { timeout: often(600_000, 3_600_
 
   it('finds that the promises of a service hold, paged and unpaged', async () => {
     const fresh = seeds([], 20).flatMap((seed) => [`service-${seed}`, `paged-service-${seed}`]);
-    const fixed = THOROUGH ? [...SERVICE_SEEDS, FULL_MEMORY_SERVICE_SEED] : SERVICE_SEEDS;
+    const fixed = THOROUGH ? [...SERVICE_SEEDS, ...Object.keys(RARE_SERVICE_SEEDS)] : SERVICE_SEEDS;
     const countOf = await runSeeds([...fixed, ...fresh], often(1, PROCESSES));
     const expected = [
-      ...Object.keys(SERVICE_FAULTS).map((name) => `fault ${name}`),
+      ...[...Object.keys(SERVICE_FAULTS), 'upgrade'].map((name) => `fault ${name}`),
       ...SERVICE_WORKLOAD.situations,
-      ...(THOROUGH ? RARE_SERVICE_SITUATIONS : []),
+      ...(THOROUGH ? [...Object.values(RARE_SERVICE_SEEDS), 'service outcome too-large'] : []),
     ];
     expect(expected.filter((name) => countOf(name) === 0)).toEqual([]);
   });

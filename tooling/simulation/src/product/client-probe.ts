@@ -57,7 +57,7 @@ export function createProbe(cluster: Cluster, client: TestClient) {
         world.fail('tickets-expire', `a ${kind} of ${id} was served ${at - expiresAt} ms after the expiry`);
     };
     const watch = async (): Promise<void> => {
-      for await (const change of times.watch({ signal: app.signal }))
+      for await (const change of times.watch?.({ signal: app.signal }) ?? [])
         if (change.type === 'set') served('watch', change.value as number);
     };
     const call = (now: number) => times.set(id, now).then(() => served('call', now));
@@ -65,7 +65,10 @@ export function createProbe(cluster: Cluster, client: TestClient) {
     if (!onlyWatches) void app.loop(1_000, () => call(world.wallNow));
     void app.loop(1_000, async () => {
       if (app.state === 'connected') hopefulAt = sim.now;
-      const isDue = { watch: world.wallNow - cluster.lastProbeAt < 5_000, call: !onlyWatches };
+      const isDue = {
+        watch: 'watch' in times && world.wallNow - cluster.lastProbeAt < 5_000,
+        call: !onlyWatches,
+      };
       for (const kind of ['watch', 'call'] as const) {
         staleChecks[kind] = isDue[kind] && cluster.durable.some(canServe) ? staleChecks[kind] + 1 : 0;
         if (staleChecks[kind] > MAX_STALE_CHECKS)

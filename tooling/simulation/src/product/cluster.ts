@@ -432,7 +432,7 @@ export class Cluster {
     const onlyWatches = isProbed && client === this.clients[0];
     const started = client.start(this.shape.hasBalancer ? ['balancer'] : nodes, {
       ...probe.options,
-      ...(this.deployment && { machine: this.deployment.unobserved }),
+      ...(this.deployment && { machine: this.deployment.clientDefinition }),
       route: (address) => {
         const node = this.shape.hasBalancer ? probe.route() : address;
         this.lastDialled.set(client.id, node);

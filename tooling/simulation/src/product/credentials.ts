@@ -10,8 +10,8 @@ export const ticketValidator: TicketValidator = {
     const [[subject = '', expiry], all] = [ticket.split('@'), ['*']];
     const grants = { write: all, lock: all, put: all, work: all, limit: all, batch: all };
     const ofService = {
-      command: ['change', 'sweep', 'probe', 'expire', 'notify'],
-      query: ['select', 'probes'],
+      command: ['change', 'sweep', 'probe', 'inflate', 'expire', 'notify'],
+      query: ['select', 'probes', 'endless'],
     };
     return { subject, expiresAt: Number(expiry), grants: { ...grants, ...ofService } };
   },

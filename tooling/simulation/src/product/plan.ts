@@ -43,7 +43,7 @@ export interface Shape {
 
 export interface ServiceShape {
   readonly isPaged: boolean;
-  /** Before a switch, `defineMachine` stores the first data. In an unversioned one, the operator forgets `logWritesSince`, and restarts all nodes at once. */
+  /** Before a switch, `defineMachine` stores the first data. A rolling one happens in the fault `switch` or `upgrade`. In an unversioned one, the operator forgets `logWritesSince`, and restarts all nodes at once. */
   readonly origin: 'new' | 'rolling switch' | 'unversioned switch';
 }
 
@@ -193,7 +193,8 @@ export function drawServicePlan(number: number, isPaged: boolean): Plan {
     clients: Math.min(drawn.clients, 3),
     machineVersion: null,
     credential: drawn.clients > 0 && random.chance(0.3) ? 'ticket' : drawn.credential,
-    hasGreedyHolder: false,
+    // The greedy holder comes before the faults, and so before a rolling switch.
+    hasGreedyHolder: drawn.hasGreedyHolder && origin !== 'rolling switch',
     hasQueueControls: false,
     service: { isPaged, origin },
   };
@@ -208,13 +209,12 @@ export function drawServicePlan(number: number, isPaged: boolean): Plan {
     ...namesWhere(GENERAL_FAULTS, ({ isMandatoryFor }) => isMandatoryFor?.(shape) === true),
     ...namesWhere(new Map(Object.entries(SERVICE_FAULTS)), fits),
   ];
-  return {
-    seed,
-    shape,
-    workloads: [],
-    faults: [...new Set(faults)],
-    ...drawPhases(random, shape, isLiveness),
-  };
+  const phases = drawPhases(random, shape, isLiveness);
+  // Liveness mode could freeze a switch halfway.
+  if (origin === 'rolling switch') faults.push(!isLiveness && random.chance(0.8) ? 'switch' : 'upgrade');
+  else if (shape.ephemeral === 0 && random.chance(0.2)) faults.push('upgrade');
+  const lanes = Math.max(phases.lanes, faults.includes('switch') ? 2 : 1);
+  return { seed, shape, workloads: [], faults: [...new Set(faults)], ...phases, lanes };
 }
 
 function drawPhases(random: SimRandom, shape: Shape, isLiveness: boolean) {

@@ -9,7 +9,8 @@ export interface Probes {
   map(name: string): {
     get(key: string): Promise<unknown>;
     set(key: string, value: number, options?: CallOptions): Promise<unknown>;
-    watch(options: {
+    /** A client of a machine from `defineMachine` cannot watch. */
+    watch?(options: {
       signal: AbortSignal;
     }): AsyncIterable<{ readonly type: string; readonly value?: unknown }>;
   };
@@ -17,17 +18,19 @@ export interface Probes {
 
 /** Returns the probes of a member or a client. */
 export function probesOf(api: object): Probes {
-  if (!('live' in api)) return api as Collections;
+  if (!('queries' in api)) return api as Collections;
   const { commands, queries, live } = api as ServiceApi;
   return {
     cell: (name) => ({ set: (value, options) => commands.probe([name, value], options) }),
     map: (name) => ({
       get: (key) => queries.probes(`${name}/${key}`),
       set: (key, value, options) => commands.probe([`${name}/${key}`, value], options),
-      async *watch(options) {
-        for await (const values of live.probes(`${name}/`, options))
-          for (const value of values) yield { type: 'set', value };
-      },
+      ...('live' in api && {
+        async *watch(options: { signal: AbortSignal }) {
+          for await (const values of live.probes(`${name}/`, options))
+            for (const value of values) yield { type: 'set', value };
+        },
+      }),
     }),
   };
 }

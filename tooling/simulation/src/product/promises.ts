@@ -351,8 +351,9 @@ export const PROMISES = {
   },
   'failed-calls-store-nothing': {
     subject: 'Services',
-    text: "A rejection, an exception, invalid input or too large a write fails only its call, and undoes that call's writes and tasks. The caller learns of the failure once it is committed.",
-    conditions: '',
+    text: "A rejection, an exception, an endless loop, invalid input or too large a write fails only its call, and undoes that call's writes and tasks. The caller learns of the failure once it is committed.",
+    conditions:
+      "An endless loop also fails that caller's calls of the handler [for 10 seconds](services.md#limits).",
   },
   'callers-are-verified': {
     subject: 'Services',

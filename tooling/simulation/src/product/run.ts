@@ -96,7 +96,9 @@ async function runCluster(cluster: Cluster): Promise<void> {
   // A restored cluster is spared the solo faults, to keep the run short.
   const solos = cluster.prefix === '' ? orderSoloFaults(world) : [];
   // Liveness mode freezes the overlapping faults, so they come last.
-  const early = solos.splice(0, plan.isLiveness ? solos.length : world.random.below(solos.length + 1));
+  const earlyCount = plan.isLiveness ? solos.length : world.random.below(solos.length + 1);
+  // The overlapping faults of a service need the service to run.
+  const early = solos.splice(0, Math.max(earlyCount, shape.service ? solos.indexOf('upgrade') + 1 : 0));
   for (const name of early) await injectSolo(cluster, name);
   if (early.length > 0) await calm.recover();
   await injectOverlapping(cluster);
@@ -140,7 +142,10 @@ async function injectSolo(cluster: Cluster, name: string): Promise<void> {
 async function injectOverlapping(cluster: Cluster): Promise<void> {
   const { world, shape } = cluster;
   const { plan, random, sim } = world;
-  const names = plan.faults.filter((name) => findFault(name).solo === undefined);
+  // A restored cluster starts with the service, and has nothing to switch.
+  const names = plan.faults.filter(
+    (name) => findFault(name).solo === undefined && (name !== 'switch' || cluster.prefix === ''),
+  );
   if (names.length === 0) return;
   const [end, due] = [sim.now + MIN_FAULT_PHASE_MS + random.between(0, 20_000), random.shuffle(names)];
   let injected = 0;

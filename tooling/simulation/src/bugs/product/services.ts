@@ -67,6 +67,22 @@ export const SERVICE_BUGS: readonly Bug[] = [
       },
     },
   }),
+  ...bugsFor(withService(['overrun'], {}), /^failed-calls-store-nothing/, {
+    'caught-overrun-counts': {
+      what: 'A handler that catches the exception of its time limit succeeds',
+      file: 'packages/machine/src/service/limited-runs.ts',
+      find: 'if (slice.hasOverrun) return;\n        outcomes.push(outcome);',
+      replace: 'outcomes.push(outcome);',
+    },
+  }),
+  ...bugsFor(withService(['switch', 'leader-change'], { origin: 'rolling switch' }), /^no-unexpected-error/, {
+    'switch-comes-early': {
+      what: 'An upgraded node uses the forms of a service while other members still run defineMachine',
+      file: 'packages/machine/src/service/service-machine.ts',
+      find: 'Math.max(version, this.oldestVersion)',
+      replace: 'this.version',
+    },
+  }),
   ...bugsFor(withTickets, /^callers-are-verified/, {
     'claimed-caller-counts': {
       what: 'A node keeps the caller that a client claims',

@@ -2,6 +2,7 @@ import type { App } from '../app.ts';
 import { canBeCalm } from '../calm.ts';
 import { type Cluster, memberOf } from '../cluster.ts';
 import type { Fault, Shape } from '../plan.ts';
+import { apiOf } from '../service/api.ts';
 
 /** When its node becomes unusable, a client must get a write acknowledged by another node within this time, which includes an election. */
 const MAX_FAILOVER_MS = { quick: 9_000, default: 13_000, small: 13_000 };
@@ -50,6 +51,39 @@ async function checkFailover({ world, shape }: Cluster, app: App, why: string): 
     if (error.code !== 'SESSION_UNKNOWN')
       world.fail('clients-move-on', `${app.id} did not leave a node that ${why}: ${error}`);
   });
+}
+
+/** Makes a write from another process while the client is cut off, and then makes the client reconnect. */
+async function writeWhileAway(cluster: Cluster, app: App, write: () => Promise<unknown>): Promise<void> {
+  const { world, callMs } = cluster;
+  await world.sleep(2 * callMs);
+  world.sim.network.partition([[app.host.name]]);
+  await write();
+  await world.sleep(callMs);
+  world.sim.network.heal();
+  await loseReplies(cluster, app);
+}
+
+async function wakeWorker(cluster: Cluster, worker: App, producer: App): Promise<void> {
+  const { world, prefix } = cluster;
+  const taken = worker.smalti.queue(`${prefix}wake`).take();
+  await writeWhileAway(cluster, worker, () => producer.smalti.queue(`${prefix}wake`).put(1));
+  const what = 'a worker to wake for a job that was put while it was away';
+  const job = await world.within('jobs-run', MAX_WAKE_MS, what, taken);
+  await job?.done();
+}
+
+async function wakeLiveQuery(cluster: Cluster, reader: App, writer: App): Promise<void> {
+  const { world } = cluster;
+  const value = world.sim.now;
+  const read = async (): Promise<void> => {
+    for await (const values of apiOf(reader).live.probes('wake')) if (values.includes(value)) return;
+    world.fail('live-queries-follow', `a live query of ${reader.id} has ended while it was away`);
+  };
+  const seen = read();
+  await writeWhileAway(cluster, reader, () => writer.probes.cell('wake').set(value));
+  const what = 'a live query to show a write that was made while it was away';
+  await world.within('live-queries-follow', MAX_WAKE_MS, what, seen);
 }
 
 export const faults: Record<string, Fault> = {
@@ -137,26 +171,14 @@ export const faults: Record<string, Fault> = {
     ({ durable, hasMemoryLimit }) => durable >= 3 && !hasMemoryLimit,
   ),
 
-  /** A job arrives while the only worker of its queue reconnects, and nothing else would wake that worker. */
+  /** A job or a write arrives while the only worker of its queue or a live query reconnects, and nothing else would wake that reader. */
   'missed-wake': clientFault(
-    async (cluster, worker) => {
-      const { world, callMs, prefix } = cluster;
-      const producer = world.random.pick(cluster.liveApps.filter((app) => app !== worker));
-      const taken = worker.smalti.queue(`${prefix}wake`).take();
-      await world.sleep(2 * callMs);
-      world.sim.network.partition([[worker.host.name]]);
-      await producer.smalti.queue(`${prefix}wake`).put(1);
-      await world.sleep(callMs);
-      world.sim.network.heal();
-      await loseReplies(cluster, worker);
-      const job = await world.within(
-        'jobs-run',
-        MAX_WAKE_MS,
-        'a worker to wake for a job that was put while it was away',
-        taken,
-      );
-      await job?.done();
+    (cluster, reader) => {
+      const writer = cluster.world.random.pick(cluster.liveApps.filter((app) => app !== reader));
+      return (cluster.deployment === null ? wakeWorker : wakeLiveQuery)(cluster, reader, writer);
     },
-    (shape) => canBeCalm(shape) && shape.credential === undefined && shape.service === undefined,
+    // The clients from before a rolling switch have no live queries.
+    (shape) =>
+      canBeCalm(shape) && shape.credential === undefined && shape.service?.origin !== 'rolling switch',
   ),
 };

@@ -11,8 +11,15 @@ export function apiOf({ smalti }: App): ServiceApi {
   return smalti as unknown as ServiceApi;
 }
 
+/** Returns false for a member or a client of the machine from `defineMachine`. */
+export function hasServiceApi({ smalti }: App): boolean {
+  return 'live' in smalti;
+}
+
 /** Returns the caller that handlers must see for a process, and the options with which a member names it. */
-export function identityOf({ shape }: Cluster, { isMember, id, host }: App) {
+export function identityOf({ shape }: Cluster, app: App) {
+  const { isMember, id, host } = app;
+  if (isMember && !hasServiceApi(app)) return { caller: null, options: {} };
   if (isMember) return { caller: id, options: { caller: id } };
   return { caller: shape.credential === 'ticket' ? JSON.stringify(['', host.name]) : null, options: {} };
 }

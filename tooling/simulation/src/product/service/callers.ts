@@ -8,18 +8,18 @@ import type { Cluster } from '../cluster.ts';
 import { apiOf, identityOf } from './api.ts';
 import { EXCEPTION_TEXT, type Service } from './definition.ts';
 import type { Deployment } from './deployment.ts';
-import type { Call, Ledger } from './ledger.ts';
+import type { Call } from './ledger.ts';
 
 /** Sends commands, including those that a node must refuse, and compares each reply with the committed run. */
 export class Callers {
   readonly #cluster: Cluster;
-  readonly #ledger: Ledger;
+  readonly #deployment: Deployment;
   readonly #service: Service;
 
-  constructor(cluster: Cluster, { ledger, unobserved }: Deployment) {
+  constructor(cluster: Cluster, deployment: Deployment) {
     this.#cluster = cluster;
-    this.#ledger = ledger;
-    this.#service = unobserved;
+    this.#deployment = deployment;
+    this.#service = deployment.unobserved;
   }
 
   /** Sends a few calls without awaiting them, so that they share a round. After a pause, a new call can also meet a resent one there. */
@@ -29,7 +29,7 @@ export class Callers {
       calls.push(app.attemptStrictly(this.#send(app)));
       if (app.random.chance(0.5)) await app.sleep(app.random.between(0, 300));
     }
-    const indexes = (await Promise.all(calls)).flatMap((call) => call?.committed?.run.at.index ?? []);
+    const indexes = (await Promise.all(calls)).flatMap((call) => call?.committed?.index ?? []);
     if (indexes.some((index, place) => index < (indexes[place - 1] ?? 0)))
       this.#cluster.world.fail('calls-keep-order', `the calls of ${app.id} have the indexes ${indexes}`);
   }
@@ -39,6 +39,8 @@ export class Callers {
       await apiOf(app).commands.change('no number' as never);
       this.#cluster.world.fail('failed-calls-store-nothing', `the invalid input of ${app.id} was accepted`);
     } catch (error) {
+      // A barred caller does not reach the schema. The ledger checks that an overrun accounts for the entry.
+      if (reasonOf(error) === 'time-limit') return;
       if (reasonOf(error) !== 'invalid-input') throw error;
       this.#cluster.world.count('service outcome invalid-input');
     }
@@ -74,14 +76,15 @@ export class Callers {
   async #send(app: App): Promise<Call> {
     const { world } = this.#cluster;
     const { caller, options } = identityOf(this.#cluster, app);
-    const call = this.#ledger.beginCall(caller);
-    const name = app.random.chance(0.04) ? 'sweep' : 'change';
+    const call = this.#deployment.ledger.beginCall(caller, !this.#deployment.hasSwitched);
+    const usesService = this.#deployment.offersServiceTo(app);
+    const name = usesService && app.random.chance(0.04) ? 'sweep' : 'change';
     try {
       // A client claims to be another caller. A member's own edition may lack `sweep`.
-      const result = await (name === 'sweep' || app.random.chance(0.2)
+      const result = await (name === 'sweep' || (usesService && app.random.chance(0.2))
         ? this.#executeVerbatim(app, this.#service.command(name, call.id, { caller: 'another', ...options }))
         : apiOf(app).commands.change(call.id, options));
-      if (call.committed?.reason !== null || call.committed.run.value !== result)
+      if (call.committed?.reason !== null || call.committed.value !== result)
         world.fail(
           'one-run-takes-effect',
           `call ${call.id} has returned "${result}", which no committed run has`,
@@ -89,14 +92,14 @@ export class Callers {
       world.count(
         `service call of a ${app.isMember ? 'member' : caller === null ? 'client' : 'ticket holder'}`,
       );
+      if (!call.mayLoseCaller && !usesService) world.count('service call of an old client after the switch');
     } catch (error) {
       const reason = reasonOf(error);
       call.isRefused = reason !== undefined || isNotApplied(error);
       if (call.isRefused && call.committed?.reason === null)
         world.fail('linearizable', `call ${call.id} was refused after it took effect: ${error}`);
       if (reason === undefined) throw error;
-      if (name === 'sweep' && reason === 'unknown-command') this.#ledger.checkUnknownCommand(call);
-      else this.#checkRejection(app, call, error as SmaltiError);
+      this.#checkRejection(app, call, error as SmaltiError);
     }
     return call;
   }

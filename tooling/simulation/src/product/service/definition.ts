@@ -1,12 +1,16 @@
 /** Declares the simulated service. Its handlers report each run to an observer, which real handlers must not do. */
 import {
   type ActionContext,
+  type CommandContext,
   defineMachine,
   defineService,
   type MachineMap,
   mapOf,
+  type ReadonlyMachineMap,
   type ServiceContext,
 } from '@smalti/machine';
+import { SimRandom } from '@smalti/simulator';
+import type { LimitedCall } from './watchdog.ts';
 
 const NAME = 'smalti.test/service';
 const STATE = { records: mapOf<string>(), recent: mapOf<string>(), probes: mapOf<unknown>() };
@@ -25,6 +29,7 @@ export const INITIAL_RECORDS = RECORD_KEYS.filter((_, i) => i % 4 !== 0).map((ke
 
 export type MapName = 'records' | 'recent';
 type State = Readonly<Record<MapName, MachineMap<string>>> & { readonly probes: MachineMap<unknown> };
+type ReadonlyState = Readonly<Record<keyof State, ReadonlyMachineMap<unknown>>>;
 
 /** A query selects one key, a range of keys, or with neither the size of the map. */
 export interface Selection {
@@ -68,6 +73,12 @@ export interface Run extends Pick<ServiceContext, 'at' | 'time' | 'caller'> {
 
 export interface HandlerObserver {
   onRun(run: Run): void;
+  /** Receives each replica's run of a call that was logged before the switch. */
+  onReplicatedRun(run: Run): void;
+  /** Returns true if this run of a command must exceed its time limit. */
+  isSlow(call: LimitedCall): boolean;
+  /** Uses up the time of the running handler. Returns true if the call has had an overrun before. */
+  overrun(call: LimitedCall): boolean;
   /** Does the work of the action `notify`. */
   notify(task: TaskInput, context: ActionContext): Promise<void>;
 }
@@ -109,28 +120,77 @@ function fill({ records, probes }: State): void {
   for (const [key, value] of INITIAL_RECORDS) records.set(key, value);
 }
 
+function probe({ probes }: State, [key, value]: [string, unknown], { at }: CommandContext) {
+  probes.set(key, value);
+  return { at: at.index };
+}
+
+function listProbes({ probes }: ReadonlyState, prefix: string): unknown[] {
+  return Array.from(probes.scan({ prefix }), ([, value]) => value);
+}
+
+function select(state: ReadonlyState, { map, key, range }: Selection): string {
+  if (key !== undefined) return `${state[map].get(key) ?? ''}`;
+  return range === undefined ? `${state[map].size}` : [...state[map].scan(range)].join();
+}
+
+/** Implements `change` before the switch. Every replica runs it, so it is deterministic, never throws, and is never edited. */
+function changeOnReplica(
+  state: State,
+  input: number,
+  context: CommandContext,
+  observer?: HandlerObserver,
+): string {
+  const [{ at, time }, random] = [context, new SimRandom(`call ${input}`)];
+  const [value, reason] = [`entry ${at.index} ran call ${input}`, random.chance(0.1) ? 'REFUSED' : null];
+  const run: Run = { at, time, caller: null, input, value, steps: [], reason };
+  observer?.onReplicatedRun(run);
+  changeMaps(state, run, () => random.next(), false);
+  return reason === null ? value : context.reject(reason);
+}
+
 /** Some groups start with this machine, and then switch to the service. */
-export const predecessor = defineMachine({ name: NAME, state: STATE, commands: { fill } });
+export function createPredecessor(observer?: HandlerObserver) {
+  const run = (state: State, input: unknown, context: CommandContext) =>
+    changeOnReplica(state, input as number, context, observer);
+  return defineMachine({
+    name: NAME,
+    state: STATE,
+    commands: { fill, probe, change: { schema: callNumber, run } },
+    queries: {
+      select: (state, selection: Selection) => ({ text: select(state, selection) }),
+      probes: listProbes,
+    },
+  });
+}
 
 export function createService({ edition, version }: Code, observer?: HandlerObserver) {
-  const handler = (clears: boolean) => (state: State, input: unknown, context: ServiceContext) => {
+  const guarded = <T>(read: () => T) => (edition > 1 ? orFallback(read) : read());
+  const handler = (name: string) => (state: State, input: unknown, context: ServiceContext) => {
+    if (context.version < version) return changeOnReplica(state, input as number, context, observer);
     const { at, time, caller, random } = context;
     const value = `edition ${edition} drew ${random()}`;
     const run: Run = { at, time, caller, input: input as Run['input'], value, steps: [], reason: null };
     observer?.onRun(run);
-    if (clears) {
+    if (name === 'sweep') {
       state.recent.clear();
       run.steps.push({ op: 'clear', map: 'recent' });
     }
     changeMaps(state, run, random, edition > 1);
     changeTasks(run, context);
+    const call = { name, caller, id: typeof run.input === 'number' ? run.input : run.input.origin };
+    if (observer?.isSlow(call)) {
+      // No entry has the second reason, because a first overrun must never be logged.
+      run.reason = observer.overrun(call) ? 'time-limit' : 'its first overrun';
+      return guarded(() => state.recent.get('last'));
+    }
     const failure = FAILURES.find(([, probability]) => random() < probability);
     // The result of a scheduled command is dropped, so it cannot be too large.
     if (failure === undefined || (failure[0] === 'too-large' && typeof input !== 'number')) return value;
     run.reason = failure[0];
     return failure[2](context);
   };
-  const added = { sweep: handler(true) };
+  const added = { sweep: handler('sweep') };
   return defineService({
     name: NAME,
     version,
@@ -138,23 +198,23 @@ export function createService({ edition, version }: Code, observer?: HandlerObse
     state: STATE,
     commands: {
       fill,
-      change: { schema: callNumber, run: handler(false) },
-      expire: { internal: true, run: handler(false) },
+      change: { schema: callNumber, run: handler('change') },
+      expire: { internal: true, run: handler('expire') },
       ...((edition > 1 ? added : {}) as typeof added),
-      probe({ probes }: State, [key, value]: [string, unknown], { at }: ServiceContext) {
-        probes.set(key, value);
-        return { at: at.index };
-      },
+      probe,
+      inflate: ({ probes }: State, [key, length]: [string, number]) =>
+        void probes.set(key, 'v'.repeat(length)),
     },
     queries: {
-      select(state, { map, key, range }: Selection, { caller }) {
-        const read = () => {
-          if (key !== undefined) return state[map].get(key) ?? '';
-          return range === undefined ? `${state[map].size}` : [...state[map].scan(range)].join();
-        };
-        return { caller, text: edition > 1 ? orFallback(read) : read() };
+      select: (state, selection: Selection, { caller }) => ({
+        caller,
+        text: guarded(() => select(state, selection)),
+      }),
+      probes: listProbes,
+      endless({ recent }, id: number, { caller }) {
+        observer?.overrun({ name: 'endless', caller, id });
+        return guarded(() => recent.get('last'));
       },
-      probes: ({ probes }, prefix: string) => Array.from(probes.scan({ prefix }), ([, value]) => value),
     },
     actions: {
       notify: {

@@ -1,20 +1,25 @@
-import type { ApplyContext, ChunkName } from '@smalti/core';
-import { type ServiceHooks, serviceOf } from '@smalti/core/internal';
-import type { ActionContext } from '@smalti/machine';
+import { type ApplyContext, type ChunkName, RejectCommand } from '@smalti/core';
+import { type RoundCall, type ServiceHooks, serviceOf } from '@smalti/core/internal';
+import type { ActionContext, MachineCommand } from '@smalti/machine';
+import { inputCodec } from '@smalti/machine/internal';
 import type { TestNode, TestNodeConfig } from 'smalti/internal';
+import type { App } from '../app.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Entry } from '../observed-machine.ts';
 import type { ServiceShape } from '../plan.ts';
+import { hasServiceApi } from './api.ts';
 import {
   type Code,
+  createPredecessor,
   createService,
   EXCEPTION_TEXT,
-  predecessor,
+  type HandlerObserver,
   type Run,
   type Service,
   type TaskInput,
 } from './definition.ts';
 import { Ledger, type LoggedCommand } from './ledger.ts';
+import { type LimitedCall, SimulatedWatchdog } from './watchdog.ts';
 
 const EDITIONS = [1, 2, 3];
 const MISSING_CHUNK_PATTERN = /chunk [0-9a-f]{64}: it is missing/;
@@ -31,7 +36,7 @@ export class Deployment {
   readonly corruptedNodes = new Set<string>();
   /** True while starting nodes get the machine from `defineMachine`. */
   startsPredecessor: boolean;
-  /** True once the log carries writes, and the initial records are stored. */
+  /** True once the initial records are stored. */
   isReady = false;
   /** Called at the start of each run of a handler. */
   onRun: ((node: TestNode) => void) | null = null;
@@ -39,10 +44,16 @@ export class Deployment {
   lastRun: Run | null = null;
   /** Called before a paged node reads a chunk. The read fails if it returns true. */
   failsRead: ((node: TestNode, name: ChunkName) => boolean) | null = null;
+  /** Called after the writes of a handler. The run exceeds its time limit if it returns true. */
+  isSlow: ((call: LimitedCall) => boolean) | null = null;
   readonly version: number;
   readonly #cluster: Cluster;
   readonly #shape: ServiceShape;
   readonly #editions = new Map<string, number>();
+  readonly #watchdogs = new Map<string, SimulatedWatchdog>();
+  /** The index of the command that each node has applied last. */
+  readonly #appliedIndexes = new Map<string, number>();
+  #hasSwitched: boolean;
 
   constructor(cluster: Cluster, shape: ServiceShape) {
     this.#cluster = cluster;
@@ -51,6 +62,30 @@ export class Deployment {
     this.version = shape.origin === 'rolling switch' ? 2 : 1;
     this.unobserved = createService({ edition: 2, version: this.version });
     this.startsPredecessor = shape.origin !== 'new' && cluster.prefix === '';
+    this.#hasSwitched = this.version === 1;
+  }
+
+  /** True once all nodes have been seen to log writes. */
+  get hasSwitched(): boolean {
+    this.#hasSwitched ||= this.#cluster.nodes.every(
+      ({ process }) => process?.member.group.status().machineVersion.inForce === this.version,
+    );
+    return this.#hasSwitched;
+  }
+
+  /** The members that have never started with the service. */
+  get oldNodes(): TestNode[] {
+    return this.#cluster.nodes.filter(({ id }) => !this.#editions.has(id));
+  }
+
+  /** A client that starts before the switch keeps the old definition for its lifetime. */
+  get clientDefinition() {
+    return this.hasSwitched ? this.unobserved : createPredecessor();
+  }
+
+  /** Returns true if a process may use the commands and functions that the machine from `defineMachine` lacks. */
+  offersServiceTo(app: App): boolean {
+    return this.hasSwitched && hasServiceApi(app);
   }
 
   /** Lets {@link failsRead} intercept the reads of a new node. */
@@ -72,7 +107,11 @@ export class Deployment {
       cacheBytes: random.pick([32_768, 32_768, 65_536, 1_048_576]),
       overlayBytes: random.pick([16_384, 65_536]),
     };
-    if (this.startsPredecessor) return { paging, machine: predecessor };
+    if (this.startsPredecessor) {
+      const predecessor = createPredecessor(this.#createObserver(node));
+      const createReplica = () => this.#observeReplica(node, predecessor(), observe);
+      return { paging, machine: Object.assign(createReplica, predecessor) };
+    }
     const edition = random.pick(EDITIONS.filter((each) => each !== this.#editions.get(node.id)));
     if (this.#editions.has(node.id)) world.count('service restart with edited code');
     this.#editions.set(node.id, edition);
@@ -83,37 +122,90 @@ export class Deployment {
   /** Returns true for an error that a node must log because of a handler, a declaration or a fault of this run. */
   expectsError(id: string, message: string, { reason, handler }: Record<string, unknown>): boolean {
     if (reason === 'version') return this.#shape.origin === 'unversioned switch';
-    if (reason === 'time-limit') return handler === 'notify';
+    if (reason === 'time-limit')
+      return handler === 'notify' || this.#watchdogs.get(id)?.hasTimedOut(handler) === true;
     if (reason === 'exception' && message.includes(EXCEPTION_TEXT)) return true;
     return this.damagedNodes.has(id) && MISSING_CHUNK_PATTERN.test(message);
   }
 
-  /** The replicas get the members `time` and `followers`, which the shared faults and checks read from an `ObservedMachine`. */
-  #createObserved(node: TestNode, code: Code, observe: (entry: Entry) => void): Service {
-    const service = createService(code, {
+  #createObserver(node: TestNode): HandlerObserver {
+    return {
       onRun: (run) => {
         this.ledger.recordRun(run);
         this.lastRun = run;
         this.onRun?.(node);
       },
+      onReplicatedRun: (run) => {
+        this.ledger.recordReplicatedRun(run);
+        this.onRun?.(node);
+        if (this.#editions.has(node.id)) this.#cluster.world.count('service logged call on an upgraded node');
+      },
+      isSlow: (call) => this.isSlow?.(call) === true,
+      overrun: (call) => (this.#watchdogs.get(node.id) as SimulatedWatchdog).overrun(call),
       notify: (task, context) => this.#notify(node, task, context),
-    });
-    const createReplica = () => {
-      const machine = Object.assign(service(), { time: 0, followers: new Set<{ key: string }>() });
-      const hooks = serviceOf(machine) as ServiceHooks;
-      const [apply, track] = [machine.apply.bind(machine), hooks.track.bind(hooks)];
-      machine.apply = (command, context: ApplyContext) => {
-        const [{ at, time, version }, { result, reason }] = [context, command as LoggedCommand];
-        machine.time = time;
-        this.ledger.commit(command, context);
-        // The cluster records these fields for a restore. Only the workloads of the keyspace read the others.
-        observe({ index: at.index, time, version, result: reason ?? result } as unknown as Entry);
+    };
+  }
+
+  /** The replica gets the members `time` and `followers`, which the shared faults and checks read from an `ObservedMachine`. */
+  #observeReplica(node: TestNode, replica: ReturnType<Service>, observe: (entry: Entry) => void) {
+    const machine = Object.assign(replica, { time: 0, followers: new Set<{ key: string }>() });
+    const apply = machine.apply.bind(machine);
+    const report = (command: LoggedCommand, context: ApplyContext): void => {
+      const [{ at, time, version }, { result, reason }] = [context, command];
+      machine.time = time;
+      this.#appliedIndexes.set(node.id, at.index);
+      this.ledger.commit(command, context);
+      // The cluster records these fields for a restore. Only the workloads of the keyspace read the others.
+      observe({ index: at.index, time, version, result: reason ?? result } as unknown as Entry);
+    };
+    machine.apply = (command, context: ApplyContext) => {
+      const { name } = command;
+      if ('form' in command) {
+        report(command, context);
         return apply(command, context);
+      }
+      // A logged call has an outcome only after its run.
+      try {
+        const result = apply(command, context);
+        report({ name, result }, context);
+        return result;
+      } catch (error) {
+        if (error instanceof RejectCommand) report({ name, reason: error.reason }, context);
+        throw error;
+      }
+    };
+    return machine;
+  }
+
+  #recordOffer({ command, context }: RoundCall, { edition }: Code, watchdog: SimulatedWatchdog): void {
+    const { name, input, caller }: MachineCommand & { caller?: string } =
+      this.unobserved.codecs.commands.decode(command);
+    const id = name === 'change' || name === 'sweep' ? inputCodec.decode(input) : undefined;
+    const isTask = name === '@fire';
+    let refusal: string | null = null;
+    if (name === 'sweep' && edition === 1) refusal = 'unknown-command';
+    else if (watchdog.mayBar({ name: isTask ? 'expire' : name, caller: caller || null, id }))
+      refusal = isTask ? 'not-run' : 'time-limit';
+    this.ledger.recordOffer(context.at, { id, refusal });
+  }
+
+  #createObserved(node: TestNode, code: Code, observe: (entry: Entry) => void): Service {
+    const service = createService(code, this.#createObserver(node));
+    const createReplica = () => {
+      const machine = this.#observeReplica(node, service(), observe);
+      const hooks = serviceOf(machine) as ServiceHooks;
+      const [attach, prepare, track] = [
+        hooks.attach.bind(hooks),
+        hooks.prepare.bind(hooks),
+        hooks.track.bind(hooks),
+      ];
+      const watchdog = new SimulatedWatchdog(this.#cluster.world, node.host.process);
+      hooks.attach = (host) => {
+        this.#watchdogs.set(node.id, watchdog);
+        attach(watchdog.install(host));
       };
-      const prepare = hooks.prepare.bind(hooks);
       hooks.prepare = (calls, maxBytes) => {
-        if (code.edition === 1)
-          for (const { context } of calls) this.ledger.termsWithoutSweep.add(context.at.term);
+        for (const call of calls) if (call.mayRun) this.#recordOffer(call, code, watchdog);
         return prepare(calls, maxBytes);
       };
       hooks.track = (query, onStale) => {
@@ -140,9 +232,9 @@ export class Deployment {
     task.id ??= id;
     if (task.id !== id) fail(`follows one with the id ${task.id}`);
     // The node's own state counts, because a deposed leader may have applied the claim but not the cancellation.
+    if (task.removedBy !== undefined && task.removedBy <= (this.#appliedIndexes.get(node.id) ?? 0))
+      fail(`starts although entry ${task.removedBy} has cancelled or replaced it`);
     const time = machines.get(node.id)?.time ?? 0;
-    const lateMs = time - (task.removedAt ?? time);
-    if (lateMs > 0) fail(`starts ${lateMs} ms after it was cancelled or replaced`);
     const earlyMs = task.dueAt + MIN_BACKOFF_MS * (2 ** (attempt - 1) - 1) - time;
     if (earlyMs > 0) fail(`starts ${earlyMs} ms early`);
     world.count(attempt === 1 ? 'service action' : 'service action that runs again');

@@ -1,13 +1,15 @@
-import type { ChunkName } from '@smalti/core';
+import type { ChunkName, SmaltiError } from '@smalti/core';
 import type { MemorySnapshotStore } from '@smalti/storage-memory';
 import type { TestNode } from 'smalti/internal';
+import type { App } from '../app.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Fault } from '../plan.ts';
+import { apiOf, identityOf } from './api.ts';
 import type { Deployment } from './deployment.ts';
 
 /** Only the runs with a service have these faults. */
 export const SERVICE_FAULTS: Readonly<Record<string, Fault>> = {
-  /** The leader is cut off from its peers while a handler runs, so that the run is discarded. */
+  /** The leader is cut off from its peers while a handler runs, so that the run is discarded. Before a switch, any replica can be. */
   'interrupted-round': {
     suits: ({ durable }) => durable !== 1,
     async inject(cluster) {
@@ -34,6 +36,23 @@ export const SERVICE_FAULTS: Readonly<Record<string, Fault>> = {
         await cluster.start(node);
       }),
   },
+  /** The members go from `defineMachine` to the service one at a time, among other faults. A plan has either this fault or `upgrade` for that. */
+  switch: { suits: () => false, inject: switchMembers },
+  /** Commands and a query exceed their time limit, among other faults. */
+  overrun: { inject: overrunHandlers },
+  /** The same happens in a healthy cluster, which must keep its leader. Ephemeral members hand the leadership over for other reasons. */
+  'lone-overrun': {
+    solo: 'rough',
+    suits: ({ durable, ephemeral }) => durable >= 3 && ephemeral === 0,
+    async inject(cluster) {
+      const term = () => cluster.leader?.process?.member.group.status().term;
+      const before = term();
+      const wasInjected = await overrunHandlers(cluster);
+      if (term() !== before)
+        cluster.world.fail('failed-calls-store-nothing', `slow handlers have ended the term ${before}`);
+      return wasInjected;
+    },
+  },
   /** A paged node fails to read a chunk. Mostly, that happens in a handler on the leader. */
   'unreadable-chunk': {
     suits: ({ service }) => service?.isPaged === true,
@@ -56,6 +75,70 @@ export const SERVICE_FAULTS: Readonly<Record<string, Fault>> = {
       ),
   },
 };
+
+async function switchMembers(cluster: Cluster): Promise<boolean> {
+  const [{ random }, deployment] = [cluster.world, cluster.deployment as Deployment];
+  if (!deployment.startsPredecessor) return false;
+  deployment.startsPredecessor = false;
+  const restart = (nodes: TestNode[], isGraceful: boolean) =>
+    cluster.withHosts(nodes, 1, async ([node]) => {
+      if (node === undefined) return;
+      if (isGraceful) await cluster.close(node);
+      else cluster.crash(node);
+      await cluster.hold(10, 2_000);
+      await cluster.start(node);
+    });
+  while (deployment.oldNodes.length > 0) {
+    await cluster.hold(100, 6_000);
+    await restart(deployment.oldNodes, random.chance(0.5));
+  }
+  // The first node to switch often fails, while calls in both forms are in flight.
+  const switched = () =>
+    cluster.nodes.filter(
+      ({ process }) => process?.member.group.status().machineVersion.inForce === deployment.version,
+    );
+  await cluster.holdUntil(30_000, () => switched().length > 0);
+  if (random.chance(0.5)) await restart(switched(), false);
+  // The clients are upgraded last, and one keeps its old definition.
+  await cluster.holdUntil(30_000, () => deployment.hasSwitched);
+  await cluster.withHosts(cluster.clients.slice(0, -1), cluster.clients.length, async (clients) => {
+    for (const client of clients) cluster.crash(client);
+    for (const client of clients) await cluster.start(client);
+  });
+  return true;
+}
+
+/** For some seconds, some calls are slow in one run, as in a stalled process, and others in every run. */
+async function overrunHandlers(cluster: Cluster): Promise<boolean> {
+  const [{ world }, deployment] = [cluster, cluster.deployment as Deployment];
+  if (!deployment.hasSwitched || deployment.isSlow !== null) return false;
+  const slowRunsLeft = new Map<unknown, number>();
+  deployment.isSlow = ({ id }) => {
+    const left = slowRunsLeft.get(id) ?? world.random.pick([0, 0, 0, 0, 1, Number.POSITIVE_INFINITY]);
+    slowRunsLeft.set(id, left - 1);
+    return left > 0 && !cluster.isFrozen;
+  };
+  const apps = cluster.liveApps.filter(
+    (app) => app.isOpen && app.isRunning && deployment.offersServiceTo(app),
+  );
+  if (apps.length > 0) sendEndlessQuery(cluster, world.random.pick(apps));
+  await cluster.hold(3_000, 10_000);
+  deployment.isSlow = null;
+  return true;
+}
+
+function sendEndlessQuery(cluster: Cluster, app: App): void {
+  const { world } = cluster;
+  const answered = apiOf(app).queries.endless(world.random.uint32(), identityOf(cluster, app).options);
+  const checked = answered.then(
+    () => world.fail('failed-calls-store-nothing', `the endless query of ${app.id} has returned a result`),
+    (error: SmaltiError) => {
+      if (error.details?.reason !== 'query-limit') throw error;
+      world.count('service query that times out');
+    },
+  );
+  void app.attempt(checked);
+}
 
 /** Starts `inject` within the next run of a handler. Returns false if none runs soon. */
 async function atNextRun(cluster: Cluster, inject: (node: TestNode) => Promise<void>): Promise<boolean> {

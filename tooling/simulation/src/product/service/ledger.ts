@@ -15,9 +15,26 @@ export interface Call {
   readonly id: number;
   /** The handler must receive this caller. */
   readonly caller: string | null;
+  /** True if the call may pass a node that has not switched, which drops its caller. */
+  readonly mayLoseCaller: boolean;
   /** True once an error has told the caller that the call has no effect. */
   isRefused: boolean;
-  committed?: { readonly run: Run; readonly reason: string | null };
+  committed?: Outcome;
+}
+
+interface Outcome {
+  readonly index: number;
+  readonly reason: string | null;
+  /** The value of the run, if a handler has run. */
+  readonly value?: string;
+}
+
+/** A leader has offered this call to a round. The entry of a rejection does not identify its call. */
+interface Offer {
+  /** The number of the call. A task has none. */
+  readonly id: unknown;
+  /** The leader may reject the call for this reason without a run. */
+  readonly refusal: string | null;
 }
 
 export interface Task {
@@ -28,8 +45,8 @@ export interface Task {
   id?: string;
   /** The index of the last applied command when the action first succeeded. */
   succeededAfter?: number | undefined;
-  /** The group time of the run that has fired, cancelled or replaced the task. */
-  removedAt?: number | undefined;
+  /** The index of the run that has fired, cancelled or replaced the task. */
+  removedBy?: number | undefined;
 }
 
 /** The state after a run that has taken effect. */
@@ -45,19 +62,16 @@ interface Revision extends Readonly<Record<MapName, Map<string, string>>> {
 export class Ledger {
   /** Holds each task that was ever committed, by its origin. */
   readonly tasks = new Map<string, Task>();
-  /** The terms whose leader's code lacks `sweep`. */
-  readonly termsWithoutSweep = new Set<number>();
   readonly #world: World;
   readonly #calls: Call[] = [];
   /** Holds the last run for each position in the log. */
   readonly #runs = new Map<string, Run>();
+  readonly #offers = new Map<string, Offer>();
   readonly #callsWithRuns = new Set<Run['input']>();
   #revisions: Revision[] = [
     { index: 0, appliedAt: 0, records: new Map(INITIAL_RECORDS), recent: new Map(), tasks: new Map() },
   ];
   #lastIndex = 0;
-  /** Counts the committed `unknown-command` rejections that no caller has received. Their entries do not identify the call. */
-  #unreceivedRejections = 0;
 
   constructor(world: World) {
     this.#world = world;
@@ -82,7 +96,7 @@ export class Ledger {
     this.#lastIndex = index;
     const tasks = new Map<string, Task>();
     for (const [key, task] of this.#current.tasks) {
-      const copy: Task = { ...task, removedAt: undefined };
+      const copy: Task = { ...task, removedBy: undefined };
       if ((task.succeededAfter ?? index) >= index) copy.succeededAfter = undefined;
       tasks.set(key, copy);
       this.tasks.set(copy.origin, copy);
@@ -90,31 +104,30 @@ export class Ledger {
     this.#revisions[this.newest] = { ...this.#current, tasks };
   }
 
-  beginCall(caller: string | null): Call {
-    const call = { id: this.#calls.length, caller, isRefused: false };
+  beginCall(caller: string | null, mayLoseCaller: boolean): Call {
+    const call = { id: this.#calls.length, caller, mayLoseCaller, isRefused: false };
     this.#calls.push(call);
     return call;
+  }
+
+  /** Forgets any run that an earlier round has left at the same position. */
+  recordOffer(at: Run['at'], offer: Offer): void {
+    this.#offers.set(keyOf(at), offer);
+    this.#runs.delete(keyOf(at));
+  }
+
+  recordReplicatedRun(run: Run): void {
+    this.#runs.set(keyOf(run.at), run);
   }
 
   recordRun(run: Run): void {
     if (this.#callsWithRuns.has(run.input)) this.#world.count('service handler that runs again');
     this.#callsWithRuns.add(run.input);
-    this.#runs.set(`${run.at.term} ${run.at.index}`, run);
+    this.#runs.set(keyOf(run.at), run);
   }
 
   recordSuccess(task: Task): void {
     task.succeededAfter ??= this.#lastIndex;
-  }
-
-  /** Checks that a committed entry accounts for the `unknown-command` rejection that a caller has received. */
-  checkUnknownCommand({ id, committed }: Call): void {
-    this.#unreceivedRejections -= 1;
-    if (committed !== undefined || this.#unreceivedRejections < 0)
-      this.#world.fail(
-        'failed-calls-store-nothing',
-        `call ${id} was rejected with unknown-command, which is not committed`,
-      );
-    this.#world.count('service outcome unknown-command');
   }
 
   /** Receives each command that any replica applies. */
@@ -122,18 +135,16 @@ export class Ledger {
     if (at.index <= this.#lastIndex) return;
     this.#lastIndex = at.index;
     if (!RECORDED_COMMANDS.includes(name) || reason === 'invalid-input') return;
-    if (reason === 'unknown-command') {
-      if (name !== 'sweep' || !this.termsWithoutSweep.has(at.term))
-        this.#world.fail(
-          'one-run-takes-effect',
-          `entry ${at.index} rejects ${name} as unknown, although its leader's code has it`,
-        );
-      this.#unreceivedRejections += 1;
-      return;
-    }
-    const run = this.#runs.get(`${at.term} ${at.index}`);
+    const [run, offer] = [this.#runs.get(keyOf(at)), this.#offers.get(keyOf(at))];
     if (run?.time === time) this.#commitRun(run, reason ?? null);
-    else this.#world.fail('one-run-takes-effect', `no handler has run for entry ${at.index} at its time`);
+    else if (reason !== undefined && reason === offer?.refusal) {
+      if (typeof offer.id === 'number') this.#commitCall(offer.id, { index: at.index, reason });
+      this.#world.count(`service outcome ${reason} without a run`);
+    } else
+      this.#world.fail(
+        'one-run-takes-effect',
+        `no handler has run for entry ${at.index} (${name}: ${reason ?? 'success'}) at its time`,
+      );
   }
 
   /** Returns the number of the revision that was the newest at a virtual time. */
@@ -172,8 +183,17 @@ export class Ledger {
     world.count(`service outcome ${reason ?? 'success'}`);
     if (reason !== null) return;
     this.#revisions.push(next);
-    for (const [key, task] of tasks) if (next.tasks.get(key) !== task) task.removedAt = run.time;
+    for (const [key, task] of tasks) if (next.tasks.get(key) !== task) task.removedBy = index;
     for (const task of next.tasks.values()) this.tasks.set(task.origin, task);
+  }
+
+  #commitCall(id: number, outcome: Outcome): Call {
+    const [world, call] = [this.#world, this.#calls[id] as Call];
+    if (call.committed !== undefined) world.fail('one-run-takes-effect', `call ${id} was committed twice`);
+    if (call.isRefused && outcome.reason === null)
+      world.fail('linearizable', `call ${id} took effect after it was refused`);
+    call.committed = outcome;
+    return call;
   }
 
   /** Checks that a call or a due task has caused the run, and has caused no other. */
@@ -181,13 +201,8 @@ export class Ledger {
     const [world, { input, time, at }] = [this.#world, run];
     let caller: string | null = null;
     if (typeof input === 'number') {
-      const call = this.#calls[input] as Call;
-      if (call.committed !== undefined)
-        world.fail('one-run-takes-effect', `call ${input} was committed twice`);
-      if (call.isRefused && reason === null)
-        world.fail('linearizable', `call ${input} took effect after it was refused`);
-      call.committed = { run, reason };
-      caller = call.caller;
+      const call = this.#commitCall(input, { index: at.index, reason, value: run.value });
+      caller = call.mayLoseCaller && run.caller === null ? null : call.caller;
     } else {
       const task = tasks.get(input.key);
       if (task?.origin !== input.origin)
@@ -230,6 +245,10 @@ export class Ledger {
       `entry ${index} has read "${read}", but the committed runs have left "${stored}"`,
     );
   }
+}
+
+function keyOf({ term, index }: Run['at']): string {
+  return `${term} ${index}`;
 }
 
 function select(revision: Revision, { map, key, range }: Selection): string {

@@ -118,8 +118,9 @@ export class Readers {
     return text === null || this.#ledger.findRevision(selection, text, revision) === null;
   }
 
-  #checkCaller(app: App, caller: string | null): void {
-    if (caller !== identityOf(this.#cluster, app).caller)
+  #checkCaller(app: App, caller: string | null | undefined): void {
+    // Only the query of the machine from `defineMachine` returns no caller.
+    if (caller !== undefined && caller !== identityOf(this.#cluster, app).caller)
       this.#cluster.world.fail('callers-are-verified', `a query of ${app.id} ran as ${caller}`);
   }
 }

@@ -3,7 +3,7 @@ import type { Cluster } from '../cluster.ts';
 import type { Workload } from '../plan.ts';
 import { waitForAllMembers } from '../recovery.ts';
 import { MAX_RECOVERY_MS } from '../world.ts';
-import { apiOf, type ServiceApi } from './api.ts';
+import { apiOf, hasServiceApi, type ServiceApi } from './api.ts';
 import { Callers } from './callers.ts';
 import type { Deployment } from './deployment.ts';
 import { Readers } from './readers.ts';
@@ -14,9 +14,11 @@ const LIVE_QUERIES_PER_PROCESS = 3;
 export const SERVICE_WORKLOAD: Workload = {
   situations: [
     ...['member', 'ticket holder'].map((each) => `call of a ${each}`),
-    ...['success', 'REFUSED', 'CAUGHT', 'exception', 'invalid-input', 'unknown-command'].map(
+    ...['success', 'REFUSED', 'CAUGHT', 'exception', 'invalid-input', 'time-limit'].map(
       (each) => `outcome ${each}`,
     ),
+    ...['unknown-command', 'time-limit'].map((each) => `outcome ${each} without a run`),
+    ...['the watchdog', 'a read'].map((each) => `handler that ${each} ends`),
     ...['write set', 'internal command', 'action', 'command without a grant'].map((each) => `denied ${each}`),
     ...['member', 'client'].map((each) => `live result on a ${each}`),
     'handler that runs again',
@@ -25,7 +27,10 @@ export const SERVICE_WORKLOAD: Workload = {
     'action that runs again',
     'retried task',
     'failed read in a handler',
-    'switch',
+    'unversioned switch',
+    'query that times out',
+    'logged call on an upgraded node',
+    'call of an old client after the switch',
   ].map((each) => `service ${each}`),
   create(cluster) {
     const deployment = cluster.deployment as Deployment;
@@ -38,13 +43,17 @@ export const SERVICE_WORKLOAD: Workload = {
             () => cluster.scalePause(pauseMs),
             () => app.attemptStrictly(step()),
           );
+        const repeatOnService = (pauseMs: number, step: () => Promise<unknown>) =>
+          repeat(pauseMs, () => (deployment.offersServiceTo(app) ? step() : Promise.resolve()));
         await Promise.all([
           repeat(2_000, () => callers.sendPipeline(app)),
-          repeat(20_000, () => callers.sendInvalidInput(app)),
-          repeat(6_000, () => (app.isMember ? retryFailedTasks(cluster, app) : callers.sendForbidden(app))),
+          repeatOnService(20_000, () => callers.sendInvalidInput(app)),
+          repeatOnService(6_000, () =>
+            app.isMember ? retryFailedTasks(cluster, app) : callers.sendForbidden(app),
+          ),
           repeat(3_000, () => readers.query(app, app.random.pick(['strong', 'weak'] as const))),
           app.loop(1_000, async () => readers.checkDelays(app)),
-          ...Array.from({ length: LIVE_QUERIES_PER_PROCESS }, () =>
+          ...Array.from({ length: hasServiceApi(app) ? LIVE_QUERIES_PER_PROCESS : 0 }, () =>
             app.runThroughOutages('live-queries-follow', readers.follow(app)),
           ),
         ]);
@@ -62,22 +71,21 @@ export const SERVICE_WORKLOAD: Workload = {
   },
 };
 
-/** Stores the initial records. A group that has started with `defineMachine` then switches to the service. */
+/** Stores the initial records. An unversioned switch follows at once, whereas a rolling one is left to a fault. */
 export async function setUpService(cluster: Cluster, deployment: Deployment): Promise<void> {
   const { world, shape, nodes } = cluster;
   const leader = () => cluster.leader?.process?.api as ServiceApi;
   await leader().commands.fill(undefined);
-  if (deployment.startsPredecessor) {
+  if (deployment.startsPredecessor && shape.service?.origin === 'unversioned switch') {
     deployment.startsPredecessor = false;
-    world.count('service switch');
-    for (const batch of shape.service?.origin === 'rolling switch' ? nodes.map((node) => [node]) : [nodes]) {
-      for (const node of batch) cluster.crash(node);
-      for (const node of batch) await cluster.start(node);
-      await waitForAllMembers(cluster);
-    }
+    world.count('service unversioned switch');
+    for (const node of nodes) cluster.crash(node);
+    for (const node of nodes) await cluster.start(node);
+    await waitForAllMembers(cluster);
   }
+  const version = deployment.startsPredecessor ? 1 : deployment.version;
   await world.eventually('members-recover', MAX_RECOVERY_MS, () =>
-    cluster.version === deployment.version ? null : `version ${deployment.version} is not in force`,
+    cluster.version === version ? null : `version ${version} is not in force`,
   );
   await leader().group.checkpoints.take();
   deployment.isReady = true;
