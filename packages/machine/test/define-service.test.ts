@@ -223,6 +223,29 @@ describe('a round', () => {
     expect(watchdog).toHaveBeenCalledExactlyOnceWith(325, expect.any(Function), expect.any(Function));
   });
 
+  it('watches a limited number of promises for each call', () => {
+    let onPromise: ((promise: Promise<unknown>) => void) | undefined;
+    const watchdog = (_ms: number, work: () => void, report?: typeof onPromise) => {
+      onPromise = report;
+      work();
+      return true;
+    };
+    let watchedCount = 0;
+    // Each use of `then` reads the constructor once.
+    const promise = Object.defineProperty(Promise.resolve(), 'constructor', {
+      get() {
+        watchedCount += 1;
+        return Promise;
+      },
+    });
+    const createPromises = (count: number) =>
+      call(() => {
+        for (let i = 0; i < count; i++) onPromise?.(promise);
+      });
+    new ServiceReplica(service, { watchdog }).round(createPromises(60_000), createPromises(1));
+    expect(watchedCount).toBe(50_001);
+  });
+
   it('pauses after a long call or query, but not in a stream of short ones', () => {
     const replica = new ServiceReplica(service);
     const lasting = (ms: number) => call(() => (replica.now += ms));

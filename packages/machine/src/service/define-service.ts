@@ -22,6 +22,7 @@ import type { CallerOptions, ServiceDeclaration, ServiceDefinition } from './typ
  * contain an exhausted heap, an `exit` that was imported by name, or an exception in a timer. Such a command is dropped after two lost
  * leaders, or three if its client reaches no node during the first election. A client resends a query until its timeout, and a live query
  * until it is closed. A client of release 0.5.0 also resends a command until its timeout.
+ * Rejections are caught for the first 50,000 promises of a call.
  *
  * @throws SmaltiError `BAD_OPTION` if the declaration is invalid.
  * @example

@@ -24,6 +24,8 @@ const MAX_OVERRUNS = 2;
 const MAX_DISK_OVERRUNS = 3;
 const SUSPECT_MS = 10_000;
 const MAX_SUSPECTS = 32;
+/** Each watched promise costs memory, and time after the watchdog has ended. An endless loop can create millions. */
+const MAX_WATCHED_PROMISES_PER_CALL = 50_000;
 
 type RunKind = CallKind | 'action';
 
@@ -235,6 +237,7 @@ class TimeSlice {
   readonly #startedAt: number;
   #callStartedAt = 0;
   #readMsBeforeCall = 0;
+  #callPromiseCount = 0;
 
   constructor(host: ServiceHost, budget: number) {
     this.#host = host;
@@ -267,6 +270,7 @@ class TimeSlice {
   }
 
   readonly #addPromise = (promise: Promise<unknown>): void => {
+    if (++this.#callPromiseCount > MAX_WATCHED_PROMISES_PER_CALL) return;
     const name = this.current?.call.name ?? '';
     const created = this.promises.get(name);
     if (created === undefined) this.promises.set(name, [promise]);
@@ -279,6 +283,7 @@ class TimeSlice {
     const now = clock.now();
     if (index > 0 && now - this.#startedAt > START_WINDOW * maxMs) return false;
     this.#callStartedAt = now;
+    this.#callPromiseCount = 0;
     this.#readMsBeforeCall = pagedReads?.readMs ?? 0;
     this.current = { call, index };
     return true;
