@@ -34,6 +34,8 @@ const NO_PACK = 0xffff_ffff;
 export class ChunkIndex {
   /** Called after a damaged chunk has been removed. */
   onDamage: () => void = () => {};
+  /** Called after the chunks of a missing pack file have been removed. */
+  onPackLost: (pack: Pack) => void = () => {};
   readonly #table = new ChunkTable(COLUMN_COUNT);
   /** The packs that hold indexed chunks, by number. */
   readonly #packs = new Map<number, Pack>();
@@ -137,6 +139,7 @@ export class ChunkIndex {
     for (const lost of isPackLost ? this.rows() : [row])
       if (this.packOf(lost) === place.pack) this.forget(lost);
     place.pack.damagedIn = this.generation;
+    if (isPackLost) this.onPackLost(place.pack);
     this.onDamage();
   }
 

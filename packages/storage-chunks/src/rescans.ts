@@ -17,11 +17,12 @@ interface RescanDeps {
   readonly files: PackFiles;
 }
 
-/** Scans the packs that had I/O errors at the start again, until they can be read or are removed. */
+/** Scans the packs again that had I/O errors at the start, or whose files went missing, until they can be read or are removed. */
 export class Rescanner {
   readonly #deps: RescanDeps;
   readonly #journal: Journal;
   readonly #onCompleted: () => void;
+  /** Null while no scan is scheduled or running. */
   #timer: Timer | null = null;
 
   /** @param completed is called when a pack has been read to its end. */
@@ -29,6 +30,7 @@ export class Rescanner {
     this.#deps = deps;
     this.#journal = journal;
     this.#onCompleted = completed;
+    deps.index.onPackLost = (pack) => this.#awaitReturn(pack);
     this.#schedule(0);
   }
 
@@ -36,7 +38,15 @@ export class Rescanner {
     this.#timer?.cancel();
   }
 
+  /** An operator may move the file back, and no peer may have its chunks. */
+  #awaitReturn(pack: Pack): void {
+    pack.hasUnscanned = true;
+    this.#deps.files.seal(pack);
+    if (this.#timer === null) this.#schedule(0);
+  }
+
   #schedule(attempt: number): void {
+    this.#timer = null;
     const { env, files } = this.#deps;
     const packs = [...files.packs].filter((pack) => pack.hasUnscanned);
     if (this.#journal.fault !== null || packs.length === 0) return;

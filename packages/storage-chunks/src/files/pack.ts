@@ -14,7 +14,7 @@ export interface Pack {
   reading: number;
   /** The index generation that began when a chunk of this pack was last found damaged. */
   damagedIn?: number;
-  /** True if I/O errors have kept the scan from a part of the file, which may hold chunks that the index lacks. */
+  /** True if the file may hold chunks that the index lacks, because I/O errors have kept the scan from a part, or the file went missing. */
   hasUnscanned?: boolean;
   /** True once the pack was removed from the store. */
   removed: boolean;
