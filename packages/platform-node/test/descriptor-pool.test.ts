@@ -90,14 +90,19 @@ describe.each([
   ['readNow', readNow],
 ])('%s of a file without a descriptor', (_, read) => {
   it('takes the place of another one if the process has too many', async () => {
-    if (read === readAt)
-      vi.mocked(fs.open).mockImplementationOnce((...args: unknown[]) => {
-        setImmediate(args.at(-1) as (error: Error) => void, TOO_MANY);
-      });
     vi.mocked(fs.openSync).mockImplementationOnce(() => {
       throw TOO_MANY;
     });
     expect(await read(first)).toBe(0);
+    expectDescriptors(LIMIT - 1);
+  });
+
+  it('closes another one first, and leaves no turn in which a socket could take its number', async () => {
+    const [close, open] = [vi.mocked(fs.closeSync).mockClear(), vi.mocked(fs.openSync).mockClear()];
+    const result = read(first);
+    expect(open).toHaveBeenCalledOnce();
+    expect(close).toHaveBeenCalledBefore(open);
+    expect(await result).toBe(0);
     expectDescriptors(LIMIT);
   });
 

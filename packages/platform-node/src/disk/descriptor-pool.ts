@@ -19,8 +19,10 @@ type Opened = (error: Error | null, descriptor: number) => void;
 
 /**
  * Keeps the descriptors of the parked files that were read last. At most half as many asynchronous reads run as there are descriptors, so
- * an idle one can always be closed. A file is opened before another is closed, because in a process at its limit a socket could take the
- * free slot. Each running read can therefore add one descriptor for a moment.
+ * an idle one can always be closed.
+ *
+ * The pool closes one descriptor and opens the next in one synchronous step, so that a socket cannot take the free number. Under a flood
+ * of clients, the pool would otherwise shrink, or move into the high numbers that a server reserves for its log.
  */
 export class DescriptorPool {
   readonly #limit: number;
@@ -36,6 +38,7 @@ export class DescriptorPool {
   /** Takes over a descriptor that has no call in flight. */
   add(location: string, descriptor: number): ParkedFile {
     const file: ParkedFile = { location, descriptor: null, readers: 0 };
+    this.#makeRoom();
     this.#keep(file, descriptor);
     return file;
   }
@@ -50,6 +53,7 @@ export class DescriptorPool {
 
   /** Returns a descriptor that is valid until the next call of the pool. @throws Error if the file cannot be opened. */
   acquireNow(file: ParkedFile): number {
+    if (file.descriptor === null) this.#makeRoom();
     for (;;) {
       try {
         return this.#keep(file, file.descriptor ?? fs.openSync(file.location, 'r'));
@@ -67,8 +71,7 @@ export class DescriptorPool {
     }
     this.#runningReads += 1;
     file.readers += 1;
-    if (file.descriptor !== null) done(null, this.#keep(file, file.descriptor));
-    else retryTemporaryErrors<number>((opened) => this.#open(file, opened), done);
+    retryTemporaryErrors<number>((opened) => this.#open(file, opened), done);
   }
 
   release(file: ParkedFile): void {
@@ -78,26 +81,26 @@ export class DescriptorPool {
   }
 
   #open(file: ParkedFile, done: Opened): void {
-    fs.open(file.location, 'r', (error, opened) => {
-      if (error && !isResourceError(error)) return done(openError(error, file), -1);
-      let descriptor: number;
-      try {
-        descriptor = error ? this.acquireNow(file) : this.#keep(file, opened);
-      } catch (thrown) {
-        return done(thrown as Error, -1);
-      }
-      done(null, descriptor);
-    });
+    let descriptor: number;
+    try {
+      descriptor = this.acquireNow(file);
+    } catch (error) {
+      setImmediate(() => done(error as Error, -1));
+      return;
+    }
+    done(null, descriptor);
   }
 
-  /** Makes the file the most recently used, and returns its descriptor. If another read has opened it first, `descriptor` is closed. */
+  /** Makes the file the most recently used, and returns its descriptor. */
   #keep(file: ParkedFile, descriptor: number): number {
-    file.descriptor ??= descriptor;
-    if (file.descriptor !== descriptor) closeQuietly(descriptor);
+    file.descriptor = descriptor;
     this.#openFiles.delete(file);
-    if (this.#openFiles.size >= this.#limit) this.#closeOldest();
     this.#openFiles.add(file);
-    return file.descriptor;
+    return descriptor;
+  }
+
+  #makeRoom(): void {
+    if (this.#openFiles.size >= this.#limit) this.#closeOldest();
   }
 
   /** Returns false if no descriptor is idle. */
