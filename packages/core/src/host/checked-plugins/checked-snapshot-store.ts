@@ -66,7 +66,11 @@ export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & S
       get.call([name], done, (bytes, method) => withShape(bytes, CHUNK_SHAPE, method, 'gave')),
     ...(typeof store.getNow === 'function' ? { getNow } : {}),
     put: (chunks, done) => put.call([chunks], done),
-    commit: (manifest, done, onProgress) => commit.call([manifest], done, undefined, onProgress),
+    commit: (manifest, done, onProgress) =>
+      commit.call([manifest], done, undefined, () => {
+        slowCalls.recordProgress();
+        onProgress?.();
+      }),
     drop: (anchor, done) => drop.call([anchor], done),
     lease(root, untilMs) {
       const held = lease(root, untilMs);

@@ -14,7 +14,7 @@ export interface SlowCallPorts {
 export class SlowCalls {
   readonly #ports: SlowCallPorts;
   /** The pending calls that have not been reported, oldest first. */
-  readonly #pending = new Set<{ readonly method: string; readonly dueAt: number }>();
+  readonly #pending = new Set<{ readonly method: string; dueAt: number }>();
   #timer: Timer | null = null;
 
   constructor(ports: SlowCallPorts) {
@@ -35,6 +35,12 @@ export class SlowCalls {
       }
       done(error, value);
     };
+  }
+
+  /** Starts the wait anew for all pending calls, because they may be queued behind the one that has advanced. */
+  recordProgress(): void {
+    const dueAt = this.#ports.clock.now() + SLOW_CALL_MS;
+    for (const call of this.#pending) call.dueAt = dueAt;
   }
 
   #report(): void {
