@@ -434,6 +434,11 @@ export class Checkpointer {
     if (openMarker === null || !isVoter(openMarker.configuration, member)) this.#deps.reports.forget(member);
   }
 
+  /** A counter that grows while a checkpoint advances, or a commit behind which its writes may be queued. */
+  get steps(): number {
+    return this.writer.steps + this.#keptCheckpoints.steps;
+  }
+
   /** The state of the checkpoint that is being written. */
   get writer(): Pick<CheckpointWriter, 'isIdle' | 'isThrottled' | 'waitsForSpace' | 'steps'> {
     return this.#writer;

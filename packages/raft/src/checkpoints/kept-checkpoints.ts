@@ -21,6 +21,8 @@ export const KEPT_CHECKPOINTS = 2;
  * is damaged, the state can be rebuilt from the older one and the log.
  */
 export class KeptCheckpoints {
+  /** A counter that grows while the store checks a checkpoint that is flagged as agreed. The first check after a start is long. */
+  steps = 0;
   readonly #store: SnapshotStore;
   readonly #context: Pick<GroupContext, 'note' | 'fail' | 'wake'>;
   /** Called when the newest agreed checkpoint on this disk changes. */
@@ -169,10 +171,14 @@ export class KeptCheckpoints {
   }
 
   #flagAgreed(manifest: Manifest, done: (error: SmaltiError | null) => void): void {
-    this.#store.commit({ ...manifest, agreed: true }, (error) => {
-      if (error?.code === 'STORAGE_RANGE') this.#onIncomplete(manifest, error.details.part);
-      done(error);
-    });
+    this.#store.commit(
+      { ...manifest, agreed: true },
+      (error) => {
+        if (error?.code === 'STORAGE_RANGE') this.#onIncomplete(manifest, error.details.part);
+        done(error);
+      },
+      () => this.steps++,
+    );
   }
 
   #dropDisplaced(): void {

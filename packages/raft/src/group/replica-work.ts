@@ -12,7 +12,10 @@ export interface ReplicaWorkDeps {
     'commit' | 'syncSession' | 'durable' | 'lacksEntries' | 'isDiskFull' | 'pendingWrites' | 'finishedWrites'
   >;
   readonly applier: Pick<Applier, 'at' | 'paused' | 'stopped'>;
-  readonly checkpoints: Pick<Checkpointer, 'writer' | 'pager' | 'isQuarantined' | 'isRepairFailing'> | null;
+  readonly checkpoints: Pick<
+    Checkpointer,
+    'steps' | 'writer' | 'pager' | 'isQuarantined' | 'isRepairFailing'
+  > | null;
   readonly skipsInLog: Pick<SkipsInLog, 'searchedEntries'>;
   readonly replayLag?: Pick<ReplayLag, 'holdsApplying'> | null;
   /** The views of a paged state. A state machine reads them while it rebuilds its own database. */
@@ -85,7 +88,7 @@ export class ReplicaWork implements WorkSource {
       fetched: this.#fetchCount,
       arrivals: this.#arrivalCount,
       viewReads: views?.coldReads ?? 0,
-      checkpointSteps: checkpoints?.writer.steps ?? 0,
+      checkpointSteps: checkpoints?.steps ?? 0,
     };
     const moved: HasCounterChanged = (counter) => this.#lastCounters[counter] !== before[counter];
     const store = this.#mustStore() ? this.#sampleLogWrites(moved) : null;

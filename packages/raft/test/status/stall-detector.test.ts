@@ -18,7 +18,8 @@ function idleReplica() {
     },
     applier: { at: { index: 1 }, paused: false, stopped: false },
     checkpoints: {
-      writer: { isIdle: true, isThrottled: false, waitsForSpace: false, steps: 0 },
+      writer: { isIdle: true, isThrottled: false, waitsForSpace: false },
+      steps: 0,
       pager: { isWaiting: false, isFailing: false },
       isQuarantined: false,
     },
@@ -61,7 +62,7 @@ const STEPS = {
   'stores only its term': ({ driver }) => driver.finishedWrites++,
   'receives a large entry': ({ work }) => work.entriesArriving(),
   'fetches chunks': ({ work }) => work.syncAdvanced(),
-  'writes a checkpoint': ({ writer }) => writer.steps++,
+  'writes a checkpoint': ({ checkpoints }) => checkpoints.steps++,
   'reads its paged state': ({ views }) => views.coldReads++,
   'searches its log': ({ skipsInLog }) => skipsInLog.searchedEntries++,
 } satisfies Record<string, (replica: Replica) => unknown>;
