@@ -44,6 +44,7 @@ import { checkedHooks } from './group/checked-hooks.ts';
 import { GroupFacade } from './group/group.ts';
 import { GroupRuntime } from './group/runtime.ts';
 import { checkService } from './group/service-host.ts';
+import { SpaceReclaimer } from './group/space-reclaimer.ts';
 import { checkVersions } from './machine/active-version.ts';
 import { autopilot } from './members/policy.ts';
 import { checkVoterCount } from './members/voter-count.ts';
@@ -75,7 +76,8 @@ class Node implements SmaltiNode {
   #resolveFailed: (error: SmaltiError) => void = () => {};
   #fault: SmaltiError | null = null;
   #closePromise: Promise<void> | null = null;
-  readonly #runtimes = new Set<{ fail(error: SmaltiError): void }>();
+  readonly #runtimes = new Set<Pick<GroupRuntime, 'fail' | 'options'>>();
+  readonly #spaceReclaimer: SpaceReclaimer;
   readonly #storedClusters: StoredClusters;
   readonly #rollbackDetector: RollbackDetector;
   /** Resolves when the generation for this start of the node is on disk, or could not be written. */
@@ -96,6 +98,9 @@ class Node implements SmaltiNode {
     this.#options = options;
     this.#storedClusters = new StoredClusters(options.store, options.platform.hasher);
     const { clock, random } = options.platform;
+    this.#spaceReclaimer = new SpaceReclaimer(clock, () =>
+      [...this.#runtimes].flatMap((runtime) => runtime.options.checkpoints?.store ?? []),
+    );
     const everyMs = options.markEveryMs ?? GENERATION_INTERVAL_MS;
     if (!(everyMs > 0 && everyMs < Number.POSITIVE_INFINITY)) {
       const text = `markEveryMs must be a number of milliseconds above 0, not ${everyMs}`;
@@ -183,7 +188,7 @@ class Node implements SmaltiNode {
     const limits = resolveLimits(join.limits, transport.maxMessageBytes);
     const given = join.checkpoints && {
       ...join.checkpoints,
-      store: checkedSnapshotStore(join.checkpoints.store, platform),
+      store: this.#spaceReclaimer.watch(checkedSnapshotStore(join.checkpoints.store, platform)),
     };
     const paging = resolvePaging(given, machine, platform.hasher);
     const checkpoints = given === undefined ? null : resolveCheckpointOptions(given, store, paging);
@@ -255,6 +260,7 @@ class Node implements SmaltiNode {
       leaseMs,
       limits,
       checkpoints,
+      onDiskFull: () => this.#spaceReclaimer.onDiskFull(),
       onFault: (error) => this.#stopWithError(error),
     });
     const facade = new GroupFacade<C, Q, R>(runtime, platform.clock, (closing) => {

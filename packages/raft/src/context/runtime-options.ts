@@ -76,6 +76,8 @@ export interface RuntimeOptions {
   readonly limits: GroupLimits;
   /** Null if this node keeps no checkpoints of the group. */
   readonly checkpoints: ResolvedCheckpointOptions | null;
+  /** Called repeatedly while the disk is too full for the log. */
+  readonly onDiskFull: () => void;
   /** Stops the node. */
   readonly onFault: (error: SmaltiError) => void;
 }

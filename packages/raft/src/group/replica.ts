@@ -132,7 +132,7 @@ export class Replica implements ReplicaComponents {
       send: (to, message) => wire.sendMessage(to, message),
       keepaliveOf: (peer) => bonds.get(peer)?.pulse ?? null,
       calendarLead: () => this.#calendarLeadMs(),
-      onDiskFull: () => this.#group.options.checkpoints?.store.collectNow?.(),
+      onDiskFull: options.onDiskFull,
       fail: (error) => this.#group.fail(error),
       wake: () => this.#group.wake(),
     });

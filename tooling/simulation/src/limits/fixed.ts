@@ -141,6 +141,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   'bounds the search for the log of a program that changed its strategies without namedBy, which no run does':
     ['raft/group-id-mismatch'],
   'postpones garbage collection without `collectAfterMs`, which every run sets': [
+    'raft/space-reclaimer',
     'storage-chunks/collection-schedule:SMALL_STORE_BYTES',
     'storage-chunks/collection-schedule:MIN_GARBAGE_SHARE',
     'storage-chunks/collection-schedule:MIN_POSTPONED_MS',

@@ -113,7 +113,7 @@ export interface SnapshotStore {
    * sync session, and once for each checkpoint that is built.
    */
   lease(root: ChunkName | null, untilMs: number): SnapshotLease;
-  /** Asks a store that postpones garbage collection to start it soon. Called repeatedly while the log's disk is full. */
+  /** Asks a store that postpones garbage collection to start it soon. Called repeatedly while any store of the node finds its disk full. */
   collectNow?(): void;
   /**
    * Registers a listener for the store's fatal error, whether or not a call has also reported it. If the store has already failed, the
