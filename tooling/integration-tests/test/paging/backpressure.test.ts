@@ -1,4 +1,5 @@
 import type { SnapshotStore } from '@smalti/core';
+import { DEFAULT_CHECKPOINT_FORMAT, decodeRoot } from '@smalti/core/checkpoint';
 import { describe, expect, it } from 'vitest';
 import { BlobsCluster, blobService, KIB } from './blobs-cluster.ts';
 
@@ -23,6 +24,28 @@ describe('a saturating writer', () => {
     const waits = await writeMany(cluster, 100, 16);
     expect(waits.filter((ms) => ms > SLICE_MS / 2).length).toBeGreaterThan(12);
     expect(Math.max(...waits)).toBeLessThan(2.5 * SLICE_MS);
+  });
+
+  it('waits for at most four of the sixteen slices of a conversion step', async () => {
+    let pinned: object = { format: DEFAULT_CHECKPOINT_FORMAT };
+    const cluster = await new BlobsCluster({ size: 1, checkpoints: () => ({ paging, ...pinned }) }).ready();
+    await cluster.write(2 * KIB, { key: 'a', rows: 2_500 });
+    await cluster.sim.complete(cluster.member('n1').group.checkpoints.take());
+    pinned = {};
+    cluster.sliceMs.set('n1', SLICE_MS);
+    await cluster.restart('n1');
+    const store = cluster.store('n1');
+    const frontiers = new Set<string>();
+    const waits: number[] = [];
+    while (frontiers.size < 2 && waits.length < 200) {
+      waits.push(await cluster.write(2 * KIB, { rows: 16 }));
+      const { root } = store.manifests().at(-1) ?? expect.fail();
+      const { unconverted } = decodeRoot(store.getNow(root) as Uint8Array).format;
+      if (unconverted !== undefined) frontiers.add(unconverted.fromKey);
+    }
+    expect([frontiers.size, [...cluster.stalled]]).toEqual([2, []]);
+    expect(waits.filter((ms) => ms > SLICE_MS / 2).length).toBeGreaterThan(12);
+    expect(Math.max(...waits)).toBeLessThan(4.5 * SLICE_MS);
   });
 
   it('goes on during a long commit, which is no stall', async () => {
@@ -62,4 +85,17 @@ it.each([
   for (let i = 0; i < 36; i++) await cluster.write(256 * KIB, { key: 'hot' });
   await cluster.sim.runFor(5_000);
   expect(cluster.store('n1').manifests()).toHaveLength(expected);
+});
+
+it('writes to a hot key get no early checkpoint until the last older peer is upgraded', async () => {
+  const checkpoints = (id: string) => (id === 'n1' ? { paging: {} } : {});
+  const cluster = new BlobsCluster({ size: 2, checkpoints, tap: {} });
+  cluster.tap.oldProtocolNodes.add('n2');
+  await cluster.ready();
+  for (let i = 0; i < 36; i++) await cluster.write(256 * KIB, { key: 'hot' });
+  await cluster.sim.runFor(5_000);
+  expect(cluster.store('n1').manifests()).toEqual([]);
+  cluster.tap.oldProtocolNodes.clear();
+  await cluster.restart('n2');
+  await cluster.until('a checkpoint is stored', () => cluster.store('n1').manifests().length > 0, 5_000);
 });

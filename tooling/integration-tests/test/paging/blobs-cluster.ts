@@ -7,9 +7,9 @@ import {
   type MachineQuery,
   mapOf,
 } from '@smalti/machine';
-import type { AnyStateSync, CheckpointOptions } from '@smalti/raft';
+import type { AnyStateSync } from '@smalti/raft';
 import { snapshotSync } from '@smalti/snapshot-sync';
-import { SimCluster } from '../../src/sim-cluster.ts';
+import { SimCluster, type SimClusterOptions } from '../../src/sim-cluster.ts';
 
 export const KIB = 1024;
 
@@ -33,9 +33,7 @@ export const blobService = defineService({
   queries: {},
 });
 
-interface BlobsOptions {
-  readonly size: number;
-  readonly checkpoints: Omit<CheckpointOptions, 'store'>;
+interface BlobsOptions extends Pick<SimClusterOptions<DefinedMachine>, 'size' | 'checkpoints' | 'tap'> {
   readonly machine?: () => DefinedMachine;
   readonly sync?: () => AnyStateSync[];
 }

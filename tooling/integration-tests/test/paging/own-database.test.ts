@@ -7,6 +7,7 @@ import { type JoinExtras, SimCluster } from '../../src/sim-cluster.ts';
 import { type Addition, Database, DatabaseMachine, keyOf, rowOf } from './database-machine.ts';
 
 const PERIOD_MS = 60_000;
+const PAUSE_MS = 20_000;
 const SIZES = THOROUGH ? [1, 3] : [1];
 
 /** A cluster whose nodes keep their databases across restarts. */
@@ -226,13 +227,7 @@ describe('the full pass', () => {
     expect(db.rebuilds).toBe(1);
   });
 
-  /** Returns a sole voter whose full pass has just begun, and takes about a second. */
-  async function setUpInFullPass() {
-    const paging = { overlayBytes: 4_096 };
-    const { cluster, id, db } = await setUp(1, { fullEveryMs: PERIOD_MS, cutBytesPerSecond: 65_536, paging });
-    await cluster.add(300, 1_000);
-    await cluster.checkpoint();
-    const { machine, group } = cluster.member(id);
+  function countSnapshots(machine: DatabaseMachine) {
     const create = machine.createSnapshot.bind(machine);
     const snapshots = { open: 0 };
     machine.createSnapshot = () => {
@@ -244,6 +239,17 @@ describe('the full pass', () => {
       };
       return { ...snapshot, release };
     };
+    return snapshots;
+  }
+
+  /** Returns a sole voter whose full pass has just begun, and takes about a second. */
+  async function setUpInFullPass() {
+    const paging = { overlayBytes: 4_096 };
+    const { cluster, id, db } = await setUp(1, { fullEveryMs: PERIOD_MS, cutBytesPerSecond: 65_536, paging });
+    await cluster.add(300, 1_000);
+    await cluster.checkpoint();
+    const { machine, group } = cluster.member(id);
+    const snapshots = countSnapshots(machine);
     const { root } = db;
     await cluster.until('a checkpoint is stored', () => db.root !== root, 2 * PERIOD_MS);
     return { cluster, id, db, group, snapshots };
@@ -266,6 +272,66 @@ describe('the full pass', () => {
     await cluster.restart(id);
     await cluster.expectHealthy(1_001);
     expect(db.rebuilds).toBe(1);
+  });
+
+  /** Returns a cluster in which some followers have a wrong row, and their full passes have begun and pause for `PAUSE_MS`. */
+  async function setUpInPausedPasses(count: number) {
+    const { cluster } = await setUp(3, { fullEveryMs: PERIOD_MS, abandonMs: PAUSE_MS / 4 });
+    const followers = (await cluster.followers()).slice(0, count).map(({ id, machine, sim, group }) => {
+      const db = cluster.resetCounts(id);
+      // The row keeps its number, because another sum would show in the results of commands.
+      db.rows.set(keyOf(100), rowOf(1).trim());
+      const { root } = db;
+      const pause = { hasBegun: false };
+      // The first slice after `stored` belongs to the full pass.
+      const waitMs = (): number => {
+        if (pause.hasBegun || db.root === root) return 0;
+        pause.hasBegun = true;
+        return PAUSE_MS;
+      };
+      Object.assign(sim.ports.scheduler, { pacer: { worked() {}, waitMs } });
+      return { id, db, group, pause, snapshots: countSnapshots(machine) };
+    });
+    await cluster.until(
+      'the passes pause',
+      () => followers.every(({ pause }) => pause.hasBegun),
+      2 * PERIOD_MS,
+    );
+    const follower = followers[0] ?? expect.fail();
+    expect(follower.snapshots.open).toBe(1);
+    return { cluster, ...follower };
+  }
+
+  it('goes on beside later checkpoints, and still finds a wrong row', async () => {
+    const { cluster, db, snapshots } = await setUpInPausedPasses(1);
+    await cluster.advance();
+    const newest = cluster.leader?.group.checkpoints.list().at(-1);
+    expect([db.root, db.rebuilds, snapshots.open]).toEqual([newest?.root, 0, 1]);
+    await cluster.sim.runFor(PAUSE_MS);
+    await cluster.expectHealthy(304);
+    expect([db.rebuilds, snapshots.open]).toEqual([1, 0]);
+  });
+
+  it('ends at an install, and is repeated at the next marker', async () => {
+    const { cluster, id, db, snapshots } = await setUpInPausedPasses(1);
+    cluster.isolate(id);
+    await cluster.advance();
+    cluster.heal();
+    await cluster.until('the install', () => cluster.syncStatus(id).totals.done === 1, PAUSE_MS / 2);
+    expect([db.rebuilds, snapshots.open]).toEqual([0, 0]);
+    await cluster.advance();
+    await cluster.expectHealthy(307);
+    expect([db.rebuilds, snapshots.open]).toEqual([1, 0]);
+  });
+
+  it('ends when its marker is abandoned, and is repeated at the next marker', async () => {
+    const { cluster, db, group, snapshots } = await setUpInPausedPasses(2);
+    await cluster.until('the outcome', () => group.status().checkpoints?.open === null, PAUSE_MS / 2);
+    expect(cluster.logs.join()).toContain('was abandoned');
+    expect([db.rebuilds, snapshots.open]).toEqual([0, 0]);
+    await cluster.advance();
+    await cluster.expectHealthy(304);
+    expect([db.rebuilds, snapshots.open]).toEqual([1, 0]);
   });
 
   it('stops a machine whose commands write past its PagedStore', async () => {
