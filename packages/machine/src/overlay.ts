@@ -1,4 +1,5 @@
 import type { CheckpointView } from '@smalti/core';
+import { CHECK_HEAP } from '@smalti/core/internal';
 import { OrderedTree, textOrder } from '@smalti/keyspace/tree';
 import { binaryToBytes, fromCharCodes } from './binary-string.ts';
 
@@ -39,7 +40,7 @@ export type Piece = { readonly at: number; readonly length: number } & (
  */
 export class Overlay {
   /** Null stands for an empty view. The overlay does not release it. */
-  readonly view: CheckpointView | null;
+  readonly view: (CheckpointView & { [CHECK_HEAP]?(): void }) | null;
   /** The number of writes so far. It continues in clones. */
   serial = 0;
   /** An estimate of the memory of the changes. */
@@ -81,7 +82,9 @@ export class Overlay {
 
   /** Stores the value, or deletes the key if the value is undefined. Returns true if the key existed. */
   put(key: string, value: string | undefined): boolean {
-    const place = this.#changes.get(key) ?? this.seekInView(key);
+    const earlier = this.#changes.get(key);
+    if (earlier !== undefined) this.view?.[CHECK_HEAP]?.();
+    const place = earlier ?? this.seekInView(key);
     const existed = this.#has(key, place);
     this.#recordChange(key, { value, rank: place.rank, isInView: place.isInView, serial: ++this.serial });
     return existed;

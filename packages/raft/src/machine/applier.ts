@@ -140,7 +140,7 @@ export class Applier {
     deps.skipsInLog.appliesFrom(from.at.index);
     if (deps.platform.heap !== undefined && machine.views !== null) {
       this.#heapGuard = new HeapGuard(deps.platform.heap, machine);
-      machine.views.beforeSeek = this.#heapGuard.beforeSeek;
+      machine.views.checkHeap = this.#heapGuard.checkHeap;
     }
   }
 

@@ -25,8 +25,8 @@ interface Sample {
  * Fails a command whose changes to a paged state would exhaust the heap, which would abort the process at every replay. The state machine
  * stops, so that the entry can be skipped. A rejection would make replicas diverge, because their heaps differ.
  *
- * The guard runs when a command seeks in a view, as the first write of each key does. It misses a command that only fills arrays of its
- * own, or only enlarges values that are already in the overlay.
+ * The guard runs when a command seeks in a view, and at each write to a defined machine or a `PagedStore`. It misses a command that only
+ * fills arrays of its own.
  */
 export class HeapGuard {
   readonly #heap: Heap;
@@ -34,7 +34,7 @@ export class HeapGuard {
   /** The size of the overlay before the running command, or null between commands. */
   #startBytes: number | null = null;
   #samples: Sample[] = [];
-  /** Set from the seek that finds the heap full until the command ends. */
+  /** Set from the check that finds the heap full until the command ends. */
   #fullError: RangeError | null = null;
 
   constructor(heap: Heap, machine: PagedMachine) {
@@ -45,7 +45,7 @@ export class HeapGuard {
   /**
    * Applies one command or atomic batch.
    *
-   * @throws SmaltiError `MACHINE_FAILED` with the reason `heap-full`, even if the handler has caught the error of {@link beforeSeek}.
+   * @throws SmaltiError `MACHINE_FAILED` with the reason `heap-full`, even if the handler has caught the error of {@link checkHeap}.
    */
   run<T>(apply: () => T): T {
     this.#startBytes = this.#machine.overlayBytes;
@@ -63,7 +63,7 @@ export class HeapGuard {
   }
 
   /** @throws RangeError if the running command has nearly filled the heap. */
-  readonly beforeSeek = (): void => {
+  readonly checkHeap = (): void => {
     if (this.#startBytes === null) return;
     this.#fullError ??= this.#measure(this.#machine.overlayBytes - this.#startBytes);
     if (this.#fullError !== null) throw this.#fullError;

@@ -1,7 +1,7 @@
 import { failuresOf, stateMachineSuite } from '@smalti/compliance';
-import { jsonCodec, type SnapshotStateMachine, textCodec } from '@smalti/core';
+import { jsonCodec, type Snapshot, type SnapshotStateMachine, textCodec } from '@smalti/core';
 import { PagedStore } from '@smalti/machine';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { SimCluster } from '../../src/sim-cluster.ts';
 
 type Bank = SnapshotStateMachine<string, string, number>;
@@ -96,4 +96,36 @@ describe.each([
     );
     expect(await failuresOf(suite)).toEqual([]);
   });
+});
+
+it('a large initial state is read on demand, and released before its machine closes', async () => {
+  const nameOf = (rank: number) => `account ${String(rank).padStart(6, '0')}`;
+  const calls: string[] = [];
+  let itemsRead = 0;
+  const generated: Snapshot = {
+    length: 100_000,
+    items(from, to) {
+      itemsRead += to - from;
+      return Array.from({ length: to - from }, (_, i) => ({
+        key: textCodec.encode(nameOf(from + i)),
+        value: textCodec.encode(String(from + i)),
+      }));
+    },
+    append() {},
+    release: () => void calls.push('release'),
+  };
+  const machine = Object.assign(bank(true), { close: () => void calls.push('close') });
+  vi.spyOn(machine, 'createSnapshot').mockReturnValueOnce(generated);
+  const cluster = await new SimCluster<string, string, number, Bank>({
+    size: 1,
+    machine: () => machine,
+    checkpoints: PAGED,
+  }).ready();
+  const { group, node } = cluster.member('n1');
+  await cluster.sim.complete(group.execute(nameOf(77_000)));
+  expect((await cluster.sim.complete(group.query(nameOf(77_000), 'strong'))).result).toBe(77_010);
+  expect(itemsRead).toBeLessThan(200);
+  expect(calls).toEqual([]);
+  await cluster.sim.complete(node.close());
+  expect(calls).toEqual(['release', 'close']);
 });

@@ -143,6 +143,23 @@ describe('a command whose changes exceed the heap', () => {
     await expect((await start({ machine })).add(0, 1)).rejects.toMatchObject(HEAP_FULL);
   });
 
+  it('stops if it only enlarges values that are in the overlay', async () => {
+    const machine = defineMachine({
+      name: 'example.com/texts',
+      state: { rows: mapOf<string>() },
+      commands: {
+        fill({ rows }, length: number) {
+          for (let i = 0; i < 50; i++) rows.set(`${i}`, '.'.repeat(length));
+        },
+      },
+    });
+    const cluster = await start({ machine });
+    const fill = (length: number) =>
+      cluster.sim.complete(cluster.member('n1').group.execute(machine.command('fill', length)));
+    await fill(1);
+    await expect(fill(HEAP_BYTES / 25)).rejects.toMatchObject(HEAP_FULL);
+  });
+
   it('stops in time if its changes need twice their estimate', async () => {
     let peakBytes = 0;
     const usedBytes = (overlayBytes: number): number => {

@@ -100,6 +100,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   'used only with paging, whose runs draw small caches and overlays instead': [
     'core/chunk-cache',
     'core/conversion-steps',
+    'core/initial-view',
     'core/stored-tree',
     'raft/format-choice',
     'raft/pager',

@@ -247,6 +247,9 @@ export interface SnapshotStateMachine<Command, Query, Result> extends StateMachi
    * Captures the current state in O(1). Later commands must not change the snapshot, and its items must be encoded for `version`, the
    * active state machine version. The runtime calls it right after applying the log up to a checkpoint's position. Several snapshots may
    * be alive at once, and the runtime releases each.
+   *
+   * With paging and without `needsPaging`, the runtime also takes a snapshot of the initial state. If that needs more than 16 MiB, the
+   * runtime reads it on demand until the group closes, so an install must not change it either.
    */
   createSnapshot(version: number): Snapshot;
   /**
@@ -270,7 +273,7 @@ export interface SnapshotStateMachine<Command, Query, Result> extends StateMachi
   openSnapshot?(view: CheckpointView, version: number): Snapshot | null;
   /**
    * With paging, the memory of the changes that no view holds yet, in bytes. The runtime reads it before each entry, and writes a
-   * checkpoint when it exceeds the limit. It is also read at each `seek` of a command, to protect the heap, so it must be cheap.
+   * checkpoint when it exceeds the limit. It is also read during a command, to protect the heap, so it must be cheap.
    */
   readonly overlayBytes?: number;
   /**

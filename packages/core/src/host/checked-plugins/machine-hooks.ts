@@ -11,6 +11,8 @@ export const DIAGNOSTICS = Symbol.for('smalti.machine.diagnostics');
 export const GIVEN_INPUT = Symbol.for('smalti.machine.givenInput');
 /** A query may have a function under this key, which is called before each read of a map, and throws to end the query. */
 export const BEFORE_READ = Symbol.for('smalti.machine.beforeRead');
+/** The runtime's views have a method under this key for a write that needs no `seek`. It throws if the command has filled the heap. */
+export const CHECK_HEAP = Symbol.for('smalti.machine.checkHeap');
 
 /** A call of a defined machine. */
 export interface DefinedCall {

@@ -12,10 +12,11 @@ import type { Snapshot, SnapshotItem, SnapshotSpan } from '../../contracts/machi
 import type { ChunkName, SnapshotLease, SnapshotStore } from '../../contracts/storage/snapshot-store.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { Hasher } from '../../ports/hasher.ts';
+import { CHECK_HEAP } from '../checked-plugins/machine-hooks.ts';
 import type { PagedReads } from '../checked-plugins/service-hooks.ts';
 import { ChunkCache } from './chunk-cache.ts';
 import { ConversionSteps } from './conversion-steps.ts';
-import { copyItem, InitialView } from './initial-view.ts';
+import { type InitialItems, InitialView, keepInitialItems } from './initial-view.ts';
 import { isStackOverflow, SpeculativeReads } from './speculative-reads.ts';
 import { StoredSubtree } from './stored-subtree.ts';
 import { type ChunkSource, StoredTree } from './stored-tree.ts';
@@ -41,15 +42,15 @@ export interface StoredCheckpoint {
 export class CheckpointViews {
   /** Called during the read that finds damage, which may be within a call of the state machine. */
   onDamage: () => void = () => {};
-  /** Called before each `seek` of a view. An error reaches the caller of `seek`, and does not count as damage. */
-  beforeSeek: () => void = () => {};
+  /** Called before each `seek` of a view, and by its {@link CHECK_HEAP}. An error reaches the state machine, and does not count as damage. */
+  checkHeap: () => void = () => {};
   /** The format of the checkpoint that was adopted last, or null. */
   format: CheckpointFormat | null = null;
   /** The chunks whose read has failed. The store may still claim to have them, so a repair reads them again, and prunes this set. */
   readonly suspects = new Set<ChunkName>();
   readonly #deps: CheckpointViewsDeps;
   readonly #source: ChunkSource;
-  #initialItems: readonly SnapshotItem[] = [];
+  #initialItems: InitialItems | null = null;
   readonly #openViews = new Set<StoredView>();
   /** The tree of each checkpoint's view. A state machine may release a view before it is adopted. */
   readonly #trees = new WeakMap<CheckpointView, StoredTree>();
@@ -139,13 +140,9 @@ export class CheckpointViews {
     };
   }
 
-  /** Copies the items of a new state machine's snapshot as the initial state, which is otherwise empty. It releases the snapshot. */
+  /** Takes over a new state machine's snapshot as the initial state, which is otherwise empty. */
   setInitialState(snapshot: Snapshot): void {
-    try {
-      if (snapshot.length > 0) this.#initialItems = snapshot.items(0, snapshot.length).map(copyItem);
-    } finally {
-      snapshot.release();
-    }
+    this.#initialItems = keepInitialItems(snapshot);
   }
 
   /**
@@ -155,14 +152,14 @@ export class CheckpointViews {
    * @param isRepair true if `changesSince` must return null, as it does while there is damage.
    */
   open(checkpoint: StoredCheckpoint | null, isRepair = false): CheckpointView {
-    const beforeSeek = (): void => this.beforeSeek();
-    if (checkpoint === null && this.#initialItems.length > 0)
-      return new InitialView(this.#initialItems, beforeSeek);
+    const checkHeap = (): void => this.checkHeap();
+    if (checkpoint === null && this.#initialItems !== null && this.#initialItems.length > 0)
+      return new InitialView(this.#initialItems, checkHeap);
     const tree = this.#openTree(checkpoint?.root ?? null);
     const view: StoredView = new StoredView(checkpoint, tree, {
       lease: (root) => this.#deps.store.lease(root, Number.MAX_SAFE_INTEGER),
       earlier: isRepair || this.#damage !== null ? () => null : (root) => this.#openEarlierTree(root),
-      beforeSeek,
+      checkHeap,
       failed: (error) => this.report(error),
       released: () => this.#openViews.delete(view),
     });
@@ -213,9 +210,11 @@ export class CheckpointViews {
     }
   }
 
-  /** Releases all views. */
+  /** Releases all views, and the initial state. */
   close(): void {
     for (const view of this.#openViews) view.release();
+    this.#initialItems?.release();
+    this.#initialItems = null;
   }
 
   /** Returns the tree of a checkpoint that is known to be complete, or null. */
@@ -235,7 +234,7 @@ export class CheckpointViews {
 interface ViewOwner {
   lease(root: ChunkName): SnapshotLease;
   earlier(root: ChunkName | null): StoredTree | null;
-  beforeSeek(): void;
+  checkHeap(): void;
   failed(error: DamagedChunk): void;
   released(): void;
 }
@@ -264,10 +263,14 @@ class StoredView implements CheckpointView, StoredBase {
     return this.#tree === null;
   }
 
+  [CHECK_HEAP](): void {
+    this.#owner.checkHeap();
+  }
+
   seek(key: Uint8Array): KeyPosition {
     if (!isBytes(key))
       throw new TypeError(`the key of seek is ${describeType(key)}, but must be a Uint8Array`);
-    this.#owner.beforeSeek();
+    this.#owner.checkHeap();
     return this.#guardRead((tree) => tree.seek(key));
   }
 

@@ -1,32 +1,75 @@
 import { compareBytes } from '../../codec/compare-bytes.ts';
 import type { CheckpointView, KeyPosition } from '../../contracts/machine/checkpoint-view.ts';
-import type { SnapshotItem, SnapshotSpan } from '../../contracts/machine/state-machine.ts';
+import type { Snapshot, SnapshotItem, SnapshotSpan } from '../../contracts/machine/state-machine.ts';
 import type { ChunkName } from '../../contracts/storage/snapshot-store.ts';
+import { CheckedSnapshot } from '../checked-plugins/checked-snapshot.ts';
+import { CHECK_HEAP } from '../checked-plugins/machine-hooks.ts';
 
-/** A view of the items with which a state machine was created. They are in memory, because no checkpoint has them. */
+/** An initial state is copied up to this size. Each item adds the memory of its two arrays to its bytes. */
+const MAX_COPY_BYTES = 16 * 1024 * 1024;
+const ITEM_OVERHEAD_BYTES = 256;
+const COPY_BATCH_ITEMS = 16;
+
+/** The items with which a state machine was created. No checkpoint has them. */
+export type InitialItems = Pick<Snapshot, 'length' | 'items' | 'release'>;
+
+/**
+ * Takes over the first snapshot of a state machine. A small one is copied and released, because an open snapshot may hold a transaction.
+ * A large one stays open and is read on demand, because it may exceed the memory.
+ */
+export function keepInitialItems(snapshot: Snapshot): InitialItems {
+  let isKept = false;
+  try {
+    const { length } = snapshot;
+    const copy = copyIfSmall(snapshot);
+    if (copy !== null) return { length, items: (from, to) => copy.slice(from, to), release() {} };
+    // A checked snapshot refuses reads while the state is damaged, but a repair needs these items.
+    const source = snapshot instanceof CheckedSnapshot ? snapshot.inner : snapshot;
+    isKept = true;
+    return { length, items: (from, to) => source.items(from, to), release: () => snapshot.release() };
+  } finally {
+    if (!isKept) snapshot.release();
+  }
+}
+
+function copyIfSmall(snapshot: Snapshot): SnapshotItem[] | null {
+  const { length } = snapshot;
+  const copy: SnapshotItem[] = [];
+  let bytes = length * ITEM_OVERHEAD_BYTES;
+  for (let from = 0; from < length; from += COPY_BATCH_ITEMS) {
+    for (const item of snapshot.items(from, Math.min(length, from + COPY_BATCH_ITEMS))) {
+      bytes += item.key.length + item.value.length;
+      if (bytes > MAX_COPY_BYTES) return null;
+      copy.push(copyItem(item));
+    }
+  }
+  return copy;
+}
+
+/** A view of the items with which a state machine was created. */
 export class InitialView implements CheckpointView {
   /** Null would stand for the empty state. No checkpoint has this root, so `changesSince` of a later view returns null for it. */
   readonly root = '0'.repeat(64) as ChunkName;
   readonly length: number;
-  readonly #beforeSeek: () => void;
+  readonly [CHECK_HEAP]: () => void;
   /** Null after the release. */
-  #items: readonly SnapshotItem[] | null;
+  #items: InitialItems | null;
 
-  constructor(items: readonly SnapshotItem[], beforeSeek: () => void) {
+  constructor(items: InitialItems, checkHeap: () => void) {
     this.length = items.length;
     this.#items = items;
-    this.#beforeSeek = beforeSeek;
+    this[CHECK_HEAP] = checkHeap;
   }
 
   seek(key: Uint8Array): KeyPosition {
-    this.#beforeSeek();
-    const items = this.#requireItems();
+    this[CHECK_HEAP]();
+    const source = this.#requireItems();
     let rank = 0;
-    for (let end = items.length; rank < end; ) {
+    for (let end = this.length; rank < end; ) {
       const middle = (rank + end) >> 1;
-      const item = items[middle] as SnapshotItem;
+      const item = source.items(middle, middle + 1)[0] as SnapshotItem;
       const order = compareBytes(item.key, key);
-      if (order === 0) return { rank: middle, value: item.value.slice() };
+      if (order === 0) return { rank: middle, value: new Uint8Array(item.value) };
       if (order < 0) rank = middle + 1;
       else end = middle;
     }
@@ -34,7 +77,7 @@ export class InitialView implements CheckpointView {
   }
 
   items(from: number, to: number): readonly SnapshotItem[] {
-    return this.#requireItems().slice(from, to).map(copyItem);
+    return this.#requireItems().items(from, to).map(copyItem);
   }
 
   /** The span has no chunks to reuse, so a checkpoint reads its items. */
@@ -50,12 +93,12 @@ export class InitialView implements CheckpointView {
     this.#items = null;
   }
 
-  #requireItems(): readonly SnapshotItem[] {
+  #requireItems(): InitialItems {
     if (this.#items === null) throw new Error('the view of the initial state was released');
     return this.#items;
   }
 }
 
-export function copyItem({ key, value }: SnapshotItem): SnapshotItem {
+function copyItem({ key, value }: SnapshotItem): SnapshotItem {
   return { key: new Uint8Array(key), value: new Uint8Array(value) };
 }
