@@ -38,9 +38,9 @@ export class Deployment {
     await this.leader.nextReport();
     await this.load('addJob', 1);
     await this.leader.run({ type: 'checkpoint' });
-    await this.restart();
+    if (this.#options.root === null) await this.restart();
     // No command has made this state, so no member may replay the log from its start.
-    if (this.#options.root !== null) await this.compactLog();
+    else await this.withoutLogTail(() => this.compactLog());
   }
 
   /** Makes the inputs of the following loads depend only on `name`, and not on earlier loads. */
@@ -66,7 +66,17 @@ export class Deployment {
     }
   }
 
-  /** The log is kept back to the second-newest checkpoint, so compacting all of it takes two. */
+  /** Runs `work` while the leader keeps no tail of its log, and then restores the default options. */
+  async withoutLogTail<T>(work: () => Promise<T>): Promise<T> {
+    await this.restart({ checkpoints: { keepBytes: 0 } });
+    const result = await work();
+    await this.restart({ checkpoints: {} });
+    // The first checkpoint of a process walks the whole tree, which is no cost of the next step.
+    await this.checkpointSingleChanges(1);
+    return result;
+  }
+
+  /** Compacts the whole log, within `withoutLogTail`. The log is kept back to the second-newest checkpoint, so that takes two. */
   async compactLog(): Promise<void> {
     const { applied } = await this.leader.status();
     await this.checkpointSingleChanges(2);

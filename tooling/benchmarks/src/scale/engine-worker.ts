@@ -21,7 +21,7 @@ export class EngineWorker extends Worker {
   readonly options: EngineOptions;
   readonly #warnings: Set<string>;
 
-  /** @param warnings receives the reports of stalled nodes. */
+  /** @param warnings receives the warnings of each status. */
   constructor(options: EngineOptions, warnings: Set<string>) {
     super(process.execPath, [PROGRAM, JSON.stringify(options)], { NODE_OPTIONS });
     this.options = options;
@@ -30,7 +30,7 @@ export class EngineWorker extends Worker {
 
   async nextReport(): Promise<EngineReport> {
     const report = await this.next<EngineReport>();
-    for (const stall of report.status?.stalls ?? []) this.#warnings.add(stall);
+    for (const warning of report.status?.warnings ?? []) this.#warnings.add(warning);
     return report;
   }
 

@@ -10,7 +10,9 @@ export interface EngineOptions {
   readonly megabytes: number;
   /** If true, the process only stores the generated documents with its first checkpoint, and must then be restarted. */
   readonly seeds?: boolean;
-  readonly member: Partial<Pick<SmaltiOptions, 'id' | 'listen' | 'join' | 'preference' | 'archive'>>;
+  readonly member: Partial<
+    Pick<SmaltiOptions, 'id' | 'listen' | 'join' | 'preference' | 'archive' | 'checkpoints'>
+  >;
 }
 
 export interface MemberStatus {
@@ -21,8 +23,8 @@ export interface MemberStatus {
   /** The root hash of the newest agreed checkpoint. */
   readonly root: string | undefined;
   readonly chunkReads: number;
-  /** The reports of stalled nodes since the previous status. */
-  readonly stalls: readonly string[];
+  /** The reports of stalled nodes and of gaps in the archived log since the previous status. */
+  readonly warnings: readonly string[];
 }
 
 /** A database that the scale benchmark measures. */

@@ -35,14 +35,14 @@ export async function loadSmalti(root: string): Promise<OpenEngine> {
   });
 
   return async ({ directory, seeds, member: options }, documents) => {
-    const stalls: string[] = [];
+    const warnings: string[] = [];
     let archivedIndex = 0;
     const info = (text: string, fields?: { index?: number }): void => {
       if (text === 'archived a checkpoint') archivedIndex = fields?.index ?? 0;
     };
     // Only the log shows a stall before the member has opened.
     const warn = (text: string): void => {
-      if (/\bstalled\b/.test(text)) stalls.push(`${options.id} logged: ${text}`);
+      if (/\bstalled\b|archived log has a gap/.test(text)) warnings.push(`${options.id} logged: ${text}`);
       process.stderr.write(`${text}\n`);
     };
     const { group, commands, queries } = await openSmalti({
@@ -51,12 +51,11 @@ export async function loadSmalti(root: string): Promise<OpenEngine> {
       data: directory,
       key: 'k'.repeat(64),
       paging: true,
-      checkpoints: { keepBytes: 0 },
       logger: { info, warn, error: warn },
     });
     const recordStalls = async (): Promise<void> => {
       for await (const event of group.events())
-        if (event.type === 'stall' && event.stalled) stalls.push(`${event.member} was reported as stalled`);
+        if (event.type === 'stall' && event.stalled) warnings.push(`${event.member} was reported as stalled`);
     };
     void recordStalls();
 
@@ -76,7 +75,7 @@ export async function loadSmalti(root: string): Promise<OpenEngine> {
           pruned: checkpoints?.pruned ?? 0,
           root: checkpoints?.kept.findLast(({ agreed }) => agreed)?.root,
           chunkReads: checkpoints?.paging?.coldReads ?? 0,
-          stalls: stalls.splice(0),
+          warnings: warnings.splice(0),
         };
       },
     };

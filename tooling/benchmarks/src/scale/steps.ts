@@ -197,7 +197,7 @@ export const STEPS: readonly Step[] = [
     label: 'catch-up on # changes',
     count: () => 1_000,
     isSmaltiOnly: true,
-    run: measureCatchUp,
+    run: (deployment, count) => deployment.withoutLogTail(() => measureCatchUp(deployment, count)),
   },
   {
     name: 'restart',
