@@ -277,6 +277,19 @@ describe('retention', () => {
     return await harness.indices();
   }
 
+  it('offers the log uploader no listing from which it has deleted a checkpoint', async () => {
+    const harness = new Harness({ packBytes: 1, retention: { generations: 1, days: 0 } });
+    const upload = (index: number): Promise<ArchivedCheckpoint> => {
+      const checkpoint = buildCheckpoint({ machine: items(3) }, header(index));
+      return harness.upload({ ...checkpoint, manifest: { ...checkpoint.manifest, bytes: 1 } });
+    };
+    const first = await upload(1);
+    expect(harness.uploader.listedCheckpoints).toEqual([first]);
+    await upload(2);
+    expect(await harness.indices()).toEqual([2]);
+    expect(harness.uploader.listedCheckpoints).toBeNull();
+  });
+
   it("keeps a day's last checkpoint, although a deposed leader uploads an earlier one after it", async () => {
     const harness = new Harness({ packBytes: 1, retention: { generations: 1, days: 2 } });
     for (const index of [2, 1, 3, 4]) {

@@ -69,6 +69,11 @@ export function totalBytes(objects: readonly { readonly bytes: number }[]): numb
   return objects.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
+/** Returns the checkpoints of the generations that have no object in cold storage. */
+export function warmCheckpoints(generations: readonly Generation[]): ArchivedCheckpoint[] {
+  return generations.flatMap(({ cold, checkpoints }) => (cold.size > 0 ? [] : checkpoints));
+}
+
 /** Returns the sequence number of a generation. Two uploaders can start generations with the same number. */
 export function generationNumber({ generation }: GenerationName): number {
   return Number.parseInt(generation, 10);

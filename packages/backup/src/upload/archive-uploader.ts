@@ -8,6 +8,7 @@ import {
   manifestKey,
   nextGeneration,
   totalBytes,
+  warmCheckpoints,
 } from '../archive/layout.ts';
 import { computeChecksum, encodeManifestObject, readManifestObject } from '../archive/objects.ts';
 import { type Pack, PackSet } from '../archive/pack-set.ts';
@@ -98,6 +99,8 @@ export class ArchiveUploader {
    * listing.
    */
   listed: { readonly newest: ArchivedCheckpoint | null; readonly bytes: number } | null = null;
+  /** The checkpoints that the last successful upload has listed, for {@link LogUploader.refresh}. Null if some of them had expired. */
+  listedCheckpoints: readonly ArchivedCheckpoint[] | null = null;
   readonly #client: ArchiveClient;
   readonly #options: Required<UploaderOptions>;
   readonly #historyKeeper: HistoryKeeper;
@@ -424,6 +427,8 @@ export class ArchiveUploader {
       minBudgetBytes: MIN_BUDGET_PACKS * packBytes,
     };
     const expired = expiredObjects(holdings, retention, { dates, maxGapMs });
+    this.listedCheckpoints =
+      expired.generations.length > 0 ? null : warmCheckpoints(history.listing.generations);
     const { bytes, failure } = await sweep(this.#client, history, { ...expired, recordKey }, signal);
     if (this.listed !== null) this.listed = { ...this.listed, bytes: this.listed.bytes - bytes };
     this.#setWarning(

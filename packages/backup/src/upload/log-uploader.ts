@@ -7,7 +7,7 @@ import {
   SmaltiError,
 } from '@smalti/core';
 import type { ArchiveClient } from '../archive/archive-client.ts';
-import { type ArchivedCheckpoint, listGenerations, manifestKey } from '../archive/layout.ts';
+import { type ArchivedCheckpoint, listGenerations, manifestKey, warmCheckpoints } from '../archive/layout.ts';
 import {
   buildPaths,
   checkpointsOn,
@@ -60,6 +60,8 @@ export class LogUploader {
   #path: Segment[] = [];
   /** The archive's checkpoints at the last listing; null if the next upload must list the archive. */
   #checkpoints: readonly ArchivedCheckpoint[] | null = null;
+  /** The argument of the last `refresh`. It serves one attempt, because it may be outdated after a failure. */
+  #givenCheckpoints: readonly ArchivedCheckpoint[] | null = null;
   /** Counts the calls of `refresh`, which may come during a listing. */
   #refreshCount = 0;
   #isRestorable = false;
@@ -74,8 +76,12 @@ export class LogUploader {
     return this.#isRestorable ? (this.#tip?.last ?? null) : null;
   }
 
-  /** Makes the next upload check that the archive still has the log. Call it after the upload of a checkpoint. */
-  refresh(): void {
+  /**
+   * Makes the next upload check that the archive still has the log. Call it after the upload of a checkpoint.
+   * @param listed that upload's {@link ArchiveUploader.listedCheckpoints}, which save a listing of all packs.
+   */
+  refresh(listed: readonly ArchivedCheckpoint[] | null = null): void {
+    this.#givenCheckpoints = listed;
     this.#checkpoints = null;
     this.#refreshCount += 1;
   }
@@ -150,8 +156,9 @@ export class LogUploader {
   async #resume(signal: AbortSignal): Promise<readonly ArchivedCheckpoint[]> {
     const { cluster, log } = this.#source;
     const refreshes = this.#refreshCount;
-    const generations = await listGenerations(this.#client, cluster, signal);
-    const checkpoints = generations.flatMap((each) => (each.cold.size > 0 ? [] : each.checkpoints));
+    const given = this.#givenCheckpoints;
+    this.#givenCheckpoints = null;
+    const checkpoints = given ?? warmCheckpoints(await listGenerations(this.#client, cluster, signal));
     const segments = await listSegments(this.#client, cluster, signal);
     const paths = buildPaths(segments)
       .flatMap((path) => [path, this.#findKnownPrefix(path)])

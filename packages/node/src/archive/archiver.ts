@@ -337,7 +337,7 @@ export class Archiver {
   }
 
   async #backUp(leadership: Leadership, isScheduled: boolean): Promise<void> {
-    const { checkpoints, client, memory, platform } = this.#deps;
+    const { checkpoints, client, uploader, memory, platform } = this.#deps;
     const { clock, logger } = platform;
     const { signal } = leadership.ended;
     try {
@@ -351,12 +351,13 @@ export class Archiver {
       if (manifest === undefined) throw new Error('this node has no agreed checkpoint');
       const { index, time } = await policy.track(manifest, () => this.#upload(manifest, leadership));
       memory.noteUpload(leadership.cluster, client.location, { index, time });
-      leadership.log.refresh();
+      const isUnchanged = leadership.archiveChanges === archiveChanges;
+      leadership.log.refresh(isUnchanged ? uploader.listedCheckpoints : null);
       const completeAt = isScheduled ? startedAt : this.#toMonotonicTime(time);
       if (index !== leadership.uploaded || leadership.error !== null)
         logger.info('archived a checkpoint', { index });
       leadership.completeAt = Math.max(completeAt, leadership.completeAt ?? completeAt);
-      if (leadership.archiveChanges === archiveChanges) leadership.uploaded = index;
+      if (isUnchanged) leadership.uploaded = index;
       leadership.error = null;
       leadership.failures = 0;
       this.#uploadCounts.done += 1;

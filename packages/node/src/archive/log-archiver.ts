@@ -57,8 +57,8 @@ export class LogArchiver {
   }
 
   /** Makes the next check upload the log, and verify that it follows a checkpoint in the archive. */
-  refresh(): void {
-    this.#deps.uploader.refresh();
+  refresh(listed?: ArchiveUploader['listedCheckpoints']): void {
+    this.#deps.uploader.refresh(listed);
     this.requestUpload();
   }
 

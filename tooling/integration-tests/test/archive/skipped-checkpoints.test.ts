@@ -4,7 +4,7 @@ import { nodeCompressor as compressor, nodeHasher as hasher } from '@smalti/plat
 import { Simulation } from '@smalti/simulator';
 import { MemoryArchive } from '@smalti/storage-memory';
 import { testCluster } from 'smalti/testing';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 
 const { signal } = new AbortController();
 
@@ -41,6 +41,10 @@ it('a leader skips automatic checkpoints, and uploads one that a follower has re
   for await (const entries of point.entries(signal)) payloads.push(...entries.map(payloadOf));
   expect(Buffer.concat(payloads).includes('write 4.11')).toBe(true);
 
+  const list = vi.spyOn(archive, 'list');
   const requested = await cluster.run(group.checkpoints.take());
+  await cluster.advance(3_000);
+  // The packs are listed before and after the upload, and not again for the log.
+  expect(list.mock.calls.filter(([prefix]) => prefix.startsWith('v1/'))).toHaveLength(2);
   expect((await newestPoint()).checkpoint.root).toBe(requested.root);
 });
