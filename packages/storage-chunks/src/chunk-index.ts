@@ -169,6 +169,12 @@ export class ChunkIndex {
     return row !== null && this.completeIn(row) >= generation;
   }
 
+  /** Answers as {@link isComplete} does, for the name whose bytes start at `offset`. */
+  isCompleteAt(bytes: Uint8Array, offset: number, generation: number): boolean {
+    const row = this.#table.findAt(bytes, offset);
+    return row !== null && this.completeIn(row) >= generation;
+  }
+
   /** Iterates over the rows in use. Rows added or removed during the iteration may or may not be included. */
   *rows(): IterableIterator<Row> {
     for (let row = 0; row < this.#table.rows; row++) if (this.packOf(row) !== null) yield row;

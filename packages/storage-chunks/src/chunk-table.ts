@@ -79,6 +79,16 @@ export class ChunkTable {
     return parseName(name, this.#parsed) ? this.findWords(this.#parsed) : null;
   }
 
+  /** Finds the name whose bytes start at `offset`. */
+  findAt(bytes: Uint8Array, offset: number): Row | null {
+    for (let word = 0, at = offset; word < NAME_WORDS; word++) {
+      let value = 0;
+      for (const end = at + WORD_DIGITS / 2; at < end; at++) value = (value << 8) | (bytes[at] as number);
+      this.#parsed[word] = value;
+    }
+    return this.findWords(this.#parsed);
+  }
+
   findWords(name: NameWords): Row | null {
     const head = name[0] as number;
     const slots = this.#shards[shardOf(head)] as Uint32Array;

@@ -60,7 +60,12 @@ export function* markTree(
     return answers;
   }
   try {
-    const search = reach(root, env.hasher, (name) => index.isComplete(name, generation));
+    const search = reach(
+      root,
+      env.hasher,
+      (name) => index.isComplete(name, generation),
+      (bytes, offset) => index.isCompleteAt(bytes, offset, generation),
+    );
     for (let step = search.next(); step.done !== true; ) {
       if ('names' in step.value) {
         const unreadable: ChunkName[] = [];

@@ -1,4 +1,4 @@
-import type { ChunkName } from '@smalti/core';
+import { type ChunkName, fromHex } from '@smalti/core';
 import { toChunkName } from '@smalti/core/checkpoint';
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
@@ -33,6 +33,7 @@ describe('a table of chunks', () => {
         for (const [i, [what, name]] of all.entries()) {
           const known = model.get(name);
           expect(table.find(name)).toBe(known?.row ?? null);
+          expect(table.findAt(fromHex(`ff${name}ff`), 1)).toBe(known?.row ?? null);
           if (what === 'add' && known === undefined) {
             const row = table.add(name);
             expect([table.get(row, 0), table.get(row, 1)]).toEqual([0, 0]);

@@ -11,13 +11,20 @@ import {
   decodeMarker,
   encodeMarker,
   nameOfChunk,
+  reach,
   toChunkName,
+  verifyCheckpoint,
 } from '../../src/building-blocks/checkpoint/index.ts';
-import { type LastKey, writeChild } from '../../src/building-blocks/checkpoint/inner-chunk.ts';
+import {
+  type InnerChunk,
+  type LastKey,
+  writeChild,
+} from '../../src/building-blocks/checkpoint/inner-chunk.ts';
+import { encodeRoot } from '../../src/building-blocks/checkpoint/root.ts';
 import { ByteWriter } from '../../src/codec/byte-writer.ts';
 import { type ChunkName, fromHex, textCodec, toHex } from '../../src/index.ts';
 import { nodeHasher } from '../node-hasher.ts';
-import { cutAll, cutTree, item, SMALL_FORMAT, ViewStore } from './fixtures.ts';
+import { cutAll, cutTree, item, runWalk, SMALL_FORMAT, ViewStore } from './fixtures.ts';
 
 const KEYED: CheckpointFormat = { ...SMALL_FORMAT, version: 2 };
 const UNCONVERTED = { fromKey: toHex(item(45).key), minBytes: 300, targetBytes: 400 };
@@ -38,6 +45,28 @@ describe('the bytes of format 2', () => {
   ])('never change for the marker of a %s conversion', (_, format, hex) => {
     expect(toHex(encodeMarker({ format }))).toBe(hex);
     expect(decodeMarker(fromHex(hex))).toStrictEqual({ format });
+  });
+
+  it('never change for empty, long and split keys, and for nodes that overflow', () => {
+    const lengths = [6, 31, 32, 63, 64, 65, 600];
+    const items = Array.from({ length: 300 }, (_, i) => ({
+      key: textCodec.encode(
+        i === 0
+          ? ''
+          : String(i)
+              .padStart(6, '0')
+              .padEnd(lengths[i % 7] as number),
+      ),
+      value: new Uint8Array(i % 3 === 0 ? 500 : 100),
+    }));
+    const keyed = { ...KEYED, targetBytes: 500 };
+    const partial = { ...keyed, unconverted: { ...UNCONVERTED, fromKey: toHex(textCodec.encode('00017')) } };
+    expect([keyed, partial].map((format) => cutTree(items, format).tree.top)).toMatchInlineSnapshot(`
+      [
+        "e0bab35413a8d147d8aaac808df113f7f5aaa31cdb8b122fdb807eb89582444e",
+        "b80371fd68e50066d4bb1bfbd5fc3195e75fa2dda78914b86f1fd4a85d5d10e4",
+      ]
+    `);
   });
 
   it('never change for a converted tree', () => {
@@ -149,6 +178,50 @@ describe('the check of a chunk', () => {
     expect(checkChunk(chunk, ref, KEYED, nodeHasher).below).toHaveLength(count);
     expect(mayHaveChildren(ref, KEYED)).toBe(count > 0);
   });
+});
+
+it.each([
+  ['key', (last: LastKey) => ({ ...last, key: item(0).key })],
+  ['sealed flag', (last: LastKey) => ({ ...last, isSealed: !last.isSealed })],
+])('the verification of a checkpoint refuses a wrong %s under correct hashes', (_, falsify) => {
+  const { checkpoint, chunks } = cutAll({ machine: Array.from({ length: 80 }, (_, i) => item(i)) }, KEYED);
+  const stored = new Map(chunks);
+  const store = (bytes: Uint8Array): ChunkName => {
+    const name = nameOfChunk(bytes, nodeHasher);
+    stored.set(name, bytes);
+    return name;
+  };
+  const sections = checkpoint.root.sections.map((section) => {
+    const top = decodeChunk(chunks.get(section.top as ChunkName) as Uint8Array) as InnerChunk;
+    const writer = new ByteWriter().u8(ChunkKind.keyedInner).u8(top.level);
+    for (const [i, { name, items, bytes, last }] of top.children.entries())
+      writeChild(writer, { name, items, bytes, last: i === 0 ? falsify(last as LastKey) : last }, true);
+    return { ...section, top: store(writer.finish()) };
+  });
+  const walk = verifyCheckpoint(store(encodeRoot({ ...checkpoint.root, sections })), nodeHasher);
+  expect(() => runWalk(walk, (name) => stored.get(name) ?? null)).toThrow('wrong chunk boundaries');
+});
+
+it('a walk decodes only the names of new chunks, if the caller knows the others by their bytes', () => {
+  const items = Array.from({ length: 200 }, (_, i) => item(i));
+  const earlier = cutAll({ machine: items }, PARTIAL).chunks;
+  const { checkpoint, chunks } = cutAll({ machine: items.toSpliced(150, 1).toSpliced(20, 1) }, PARTIAL);
+  const decoded = new Set<ChunkName>();
+  const listed = new Set<ChunkName>();
+  const known = (name: ChunkName): boolean => {
+    decoded.add(name);
+    return earlier.has(name);
+  };
+  const search = reach(checkpoint.name, nodeHasher, known, (bytes, offset) =>
+    earlier.has(toChunkName(toHex(bytes.subarray(offset, offset + 32)))),
+  );
+  for (let step = search.next(); step.done !== true; ) {
+    const { value } = step;
+    if ('names' in value) for (const name of value.names) listed.add(name);
+    step = search.next('get' in value ? value.get.map((name) => chunks.get(name) ?? null) : undefined);
+  }
+  const added = new Set([...chunks.keys()].filter((name) => !earlier.has(name)));
+  expect({ decoded, listed }).toEqual({ decoded: added, listed: added });
 });
 
 it('a get reads at most two chunks on average, in a state that is 150 times as large as the cache', () => {

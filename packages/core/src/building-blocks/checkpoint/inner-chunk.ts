@@ -152,6 +152,14 @@ export class InnerChunk {
     return new ChildEntry(this, this.#offsets[index] as number);
   }
 
+  /** Returns the children except those for which `skips` returns true. That function receives the node and the offset of a child's name. */
+  childrenExcept(skips: (node: Uint8Array, offset: number) => boolean): ChildEntry[] {
+    const children: ChildEntry[] = [];
+    for (const offset of this.#offsets)
+      if (!skips(this.encoded, offset)) children.push(new ChildEntry(this, offset));
+    return children;
+  }
+
   /** Returns the index of the child that holds this node's item `rank`. */
   indexOfRank(rank: number): number {
     let low = 0;

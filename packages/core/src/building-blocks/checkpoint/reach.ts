@@ -16,9 +16,16 @@ const MAX_BATCH_CHUNKS = 64;
  * Lists all chunks reachable from a root, which are the chunks that a store must keep. The traversal reads only chunks that may have children, a few
  * percent of the total. A missing chunk is listed but not descended into. A chunk for which `known` returns true is skipped with its subtree.
  *
+ * @param knownAt answers as `known` does, for the name whose 32 bytes start at `offset`. It is optional, and saves decoding the names of known
+ * chunks, which are most children after scattered changes.
  * @throws DamagedChunk if a chunk fails verification.
  */
-export function* reach(root: ChunkName, hasher: Hasher, known: (name: ChunkName) => boolean): Reach {
+export function* reach(
+  root: ChunkName,
+  hasher: Hasher,
+  known: (name: ChunkName) => boolean,
+  knownAt: (bytes: Uint8Array, offset: number) => boolean = () => false,
+): Reach {
   if (known(root)) return;
   yield { names: [root] };
   const [bytes] = (yield { get: [root] }) ?? [];
@@ -28,7 +35,7 @@ export function* reach(root: ChunkName, hasher: Hasher, known: (name: ChunkName)
   for (const { top, items, bytes: all } of sections) {
     if (top !== null) tops.push({ kind: 'node', name: top, level: null, items, bytes: all });
   }
-  yield* reachAll(tops, format, hasher, known);
+  yield* reachAll(tops, format, hasher, known, knownAt);
 }
 
 function* reachAll(
@@ -36,6 +43,7 @@ function* reachAll(
   format: CheckpointFormat,
   hasher: Hasher,
   known: (name: ChunkName) => boolean,
+  knownAt: (bytes: Uint8Array, offset: number) => boolean,
 ): Reach {
   const fresh = chunks.filter(({ name }) => !known(name));
   if (fresh.length === 0) return;
@@ -47,7 +55,9 @@ function* reachAll(
     for (const [i, expected] of some.entries()) {
       const bytes = answers?.[i] ?? null;
       if (bytes === null) continue;
-      yield* reachAll(checkChunk(bytes, expected, format, hasher).below, format, hasher, known);
+      const checked = checkChunk(bytes, expected, format, hasher);
+      const below = checked.chunk.kind === 'inner' ? checked.chunk.childrenExcept(knownAt) : checked.below;
+      yield* reachAll(below, format, hasher, known, knownAt);
     }
   }
 }
