@@ -5,7 +5,6 @@ import {
   type CheckpointBase,
   CheckpointCutter,
   type CheckpointFormat,
-  itemSource,
   verifyCheckpoint,
 } from '../../src/building-blocks/checkpoint/index.ts';
 import {
@@ -61,6 +60,8 @@ class State {
   readonly store = new ViewStore();
   readonly rows = new Map<number, Row>();
   view: CheckpointView = this.store.views.open(null);
+  /** False for a machine that has its own database. */
+  isPaged = true;
   readonly #keyOf: (id: number) => Uint8Array;
   #base: CheckpointBase | null = null;
   #writes = 0;
@@ -108,7 +109,12 @@ class State {
 
   #cut(format: CheckpointFormat, spanOf: (row: Row) => SnapshotSpan) {
     const rows = this.sorted;
-    const source = { ...itemSource(rows.map(({ item }) => item)), spans: () => rows.map(spanOf) };
+    let requestedItems = 0;
+    const items = (from: number, to: number) => {
+      requestedItems += to - from;
+      return rows.slice(from, to).map(({ item }) => item);
+    };
+    const source = { length: rows.length, isPaged: this.isPaged, items, spans: () => rows.map(spanOf) };
     const sections = new Map([['machine', source]]);
     const cutter = new CheckpointCutter({
       header: header(format),
@@ -122,7 +128,7 @@ class State {
       chunks.push(...cutter.step(1_000));
       shares.push(cutter.share);
     }
-    return { result: cutter.result, base: cutter.base, done: cutter.done, chunks, shares };
+    return { result: cutter.result, base: cutter.base, done: cutter.done, chunks, shares, requestedItems };
   }
 }
 
@@ -161,6 +167,7 @@ describe.each([
         const from = random(400);
         for (let id = from + random(16); id >= from; id--) state.rows.delete(id);
         const key = frontier === 0 ? new Uint8Array(0) : keyOf(frontier);
+        state.isPaged = frontier % 3 !== 0;
         expectCanonicalCuts(state, formatAt(frontier === 999 ? 'all' : key, formats));
       }
     }
@@ -189,6 +196,16 @@ describe.each([
       expect(verified.items).toHaveLength(120);
     }
   });
+});
+
+it('a cutter asks a paged snapshot for the changed items alone, and any other snapshot for their neighbours too', () => {
+  const state = new State(200, () => 20);
+  state.cutPaged(KEYED);
+  for (const id of [51, 200]) state.set(id, 30);
+  expect(state.cutPaged(KEYED).requestedItems).toBe(2);
+  state.isPaged = false;
+  for (const id of [51, 200]) state.set(id, 40);
+  expect(state.cutPaged(KEYED).requestedItems).toBeGreaterThan(10);
 });
 
 describe('a step of a conversion', () => {

@@ -5,12 +5,13 @@ import type { ChunkMemory } from './chunk-memory.ts';
 import { nameNewChunk } from './chunk-name.ts';
 import { isBeforeFrontier, type KeyRange, keysToConvert } from './conversion.ts';
 import { type CheckpointFormat, checkFormat, encodeFormat } from './format.ts';
-import { type ItemSource, readItemBatches } from './item-source.ts';
+import { type ItemSource, readItemBatches, readItems } from './item-source.ts';
 import type { Subtree } from './outline.ts';
 import { type CheckpointHeader, type CheckpointRoot, encodeRoot, type Section } from './root.ts';
 import type { CutChunk } from './split-item.ts';
 import { TreeBuilder } from './tree-builder.ts';
 import {
+  borrowUnchangedItems,
   clipRun,
   SectionWork,
   SpanComparison,
@@ -200,7 +201,7 @@ export class CheckpointCutter {
   /** Finds the items of a section whose chunks can be reused. */
   *#openSection(name: string): Generator<void, OpenSection> {
     const { header, sections, hasher, memory, base, ignoresViews = false } = this.#deps;
-    const source = sections.get(name) as ItemSource;
+    let source = sections.get(name) as ItemSource;
     const baseFormat = base?.format ?? header.format;
     const earlier =
       base?.encoding === this.#describeEncoding(baseFormat) ? base.sections.get(name) : undefined;
@@ -215,6 +216,8 @@ export class CheckpointCutter {
       this.#viewTime = stored?.time ?? this.#viewTime;
       earlierTop = stored?.top() ?? earlier?.top;
       runs = keys === 'none' ? comparison.runs : yield* this.#clipRuns(comparison, source, keys);
+      if (stored !== null && source.isPaged === true)
+        source = borrowUnchangedItems(source, stored, comparison.runs);
     }
     const builder = new TreeBuilder(header.format, hasher, (chunk) => this.#newChunks.push(chunk), memory);
     const work = new SectionWork(runs, source.length);
@@ -245,7 +248,7 @@ export class CheckpointCutter {
     let low = 0;
     for (let high = source.length; low < high; ) {
       const middle = Math.floor((low + high) / 2);
-      const item = source.items(middle, middle + 1)[0] as SnapshotItem;
+      const item = readItems(source, middle, middle + 1)[0] as SnapshotItem;
       if (isBeforeFrontier(item.key, key)) low = middle + 1;
       else high = middle;
       if (this.#spendBudget(item.key.length + item.value.length)) yield;

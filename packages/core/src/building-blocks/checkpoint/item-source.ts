@@ -2,11 +2,18 @@ import type { Snapshot, SnapshotItem } from '../../contracts/machine/state-machi
 import { invariant } from '../../errors/invariant.ts';
 
 /** A source of items in canonical order, such as a `Snapshot`. */
-export type ItemSource = Pick<Snapshot, 'length' | 'items' | 'spans'>;
+export type ItemSource = Pick<Snapshot, 'length' | 'items' | 'spans' | 'isPaged'>;
 
 /** Wraps an array as an item source. */
 export function itemSource(items: readonly SnapshotItem[]): ItemSource {
   return { length: items.length, items: (from, to) => items.slice(from, to) };
+}
+
+/** @throws InvariantError if the source returns the wrong number of items. */
+export function readItems(source: ItemSource, from: number, to: number): readonly SnapshotItem[] {
+  const items = source.items(from, to);
+  invariant(items.length === to - from, `a snapshot returned ${items.length} items instead of ${to - from}`);
+  return items;
 }
 
 /** The maximum number of items requested from a source at once. */
@@ -26,8 +33,7 @@ export function* readItemBatches(
   for (let at = from; at < end; ) {
     const count = Math.max(1, Math.min(MAX_BATCH_ITEMS, Math.floor(bytes / average)));
     const to = Math.min(end, at + count);
-    const items = source.items(at, to);
-    invariant(items.length === to - at, `a snapshot returned ${items.length} items instead of ${to - at}`);
+    const items = readItems(source, at, to);
     yield items;
     let length = 0;
     for (const { key, value } of items) length += key.length + value.length + 1;

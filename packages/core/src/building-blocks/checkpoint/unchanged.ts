@@ -1,6 +1,7 @@
-import type { SnapshotSpan } from '../../contracts/machine/state-machine.ts';
+import type { SnapshotItem, SnapshotSpan } from '../../contracts/machine/state-machine.ts';
 import { invariant } from '../../errors/invariant.ts';
 import type { CheckpointFormat } from './format.ts';
+import { type ItemSource, readItems } from './item-source.ts';
 import type { Subtree } from './outline.ts';
 
 /** A tree in the store, from which a snapshot takes its unchanged items. */
@@ -11,6 +12,8 @@ export interface StoredBase {
   readonly isReleased: boolean;
   top(): Subtree;
   seek(key: Uint8Array): { readonly rank: number };
+  /** Returns items whose bytes belong to the cache, so they must not be modified or reach a user's code. */
+  borrowItems(from: number, to: number): readonly SnapshotItem[];
 }
 
 /** Consecutive items of a stored tree. */
@@ -46,6 +49,34 @@ export function clipRun(run: UnchangedRun, from: number, to: number): UnchangedR
     { ...run, to: from },
     { ...run, from: to },
   ].filter((part) => part.from < part.to);
+}
+
+/**
+ * Returns a source that takes the items of `runs` from the stored tree, and only the others from `source`. A paged snapshot would read the
+ * same chunks, but copy each item. The items must be requested in ascending order.
+ */
+export function borrowUnchangedItems(
+  source: ItemSource,
+  stored: StoredBase,
+  runs: readonly UnchangedRun[],
+): ItemSource {
+  let next = 0;
+  /** Reads up to `to`, or to the next start or end of a run. */
+  const readPart = (from: number, to: number): readonly SnapshotItem[] => {
+    let run = runs[next];
+    while (run !== undefined && run.to + run.shift <= from) run = runs[++next];
+    if (run !== undefined && run.from + run.shift <= from)
+      return stored.borrowItems(from - run.shift, Math.min(to - run.shift, run.to));
+    return readItems(source, from, run === undefined ? to : Math.min(to, run.from + run.shift));
+  };
+  return {
+    length: source.length,
+    items: (from, to) => {
+      const items: SnapshotItem[] = [];
+      while (from + items.length < to) items.push(...readPart(from + items.length, to));
+      return items;
+    },
+  };
 }
 
 /** Compares the spans of a snapshot, given in order, with those of an earlier snapshot, or with the stored tree that they name. */

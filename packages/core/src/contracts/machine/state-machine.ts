@@ -220,7 +220,8 @@ export interface Snapshot {
   stored?(view: CheckpointView, isPrivate?: boolean): void;
   /**
    * True if the state has no copy besides a view and the changes since, as with a `PagedStore` alone. The periodic checkpoint that reads
-   * the whole state is then replaced by a check of the stored chunks.
+   * the whole state is then replaced by a check of the stored chunks. An incremental checkpoint reads the items of the view's spans from
+   * the view, without a call of `items`.
    */
   readonly isPaged?: boolean;
 }

@@ -16,7 +16,7 @@ import { CHECK_HEAP } from '../checked-plugins/machine-hooks.ts';
 import type { PagedReads } from '../checked-plugins/service-hooks.ts';
 import { ChunkCache } from './chunk-cache.ts';
 import { ConversionSteps } from './conversion-steps.ts';
-import { type InitialItems, InitialView, keepInitialItems } from './initial-view.ts';
+import { copyItem, type InitialItems, InitialView, keepInitialItems } from './initial-view.ts';
 import { isStackOverflow, SpeculativeReads } from './speculative-reads.ts';
 import { StoredSubtree } from './stored-subtree.ts';
 import { type ChunkSource, StoredTree } from './stored-tree.ts';
@@ -276,7 +276,11 @@ class StoredView implements CheckpointView, StoredBase {
 
   items(from: number, to: number): readonly SnapshotItem[] {
     this.#checkRange(from, to);
-    return this.#guardRead((tree) => tree.items(from, to));
+    return this.#guardRead((tree) => tree.borrowItems(from, to).map(copyItem));
+  }
+
+  borrowItems(from: number, to: number): readonly SnapshotItem[] {
+    return this.#guardRead((tree) => tree.borrowItems(from, to));
   }
 
   span(from: number, to: number): SnapshotSpan {

@@ -99,6 +99,6 @@ export class InitialView implements CheckpointView {
   }
 }
 
-function copyItem({ key, value }: SnapshotItem): SnapshotItem {
+export function copyItem({ key, value }: SnapshotItem): SnapshotItem {
   return { key: new Uint8Array(key), value: new Uint8Array(value) };
 }

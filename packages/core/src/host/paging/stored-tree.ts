@@ -101,16 +101,14 @@ export class StoredTree {
     return { rank: rank + at, value: new Uint8Array(this.readItem(node.leaf.entryAt(at), true).value) };
   }
 
-  /** Returns copies of the items `from`, inclusive, to `to`, exclusive. */
-  items(from: number, to: number): SnapshotItem[] {
+  /** Returns the items `from`, inclusive, to `to`, exclusive. Their bytes may be those of the cache. */
+  borrowItems(from: number, to: number): SnapshotItem[] {
     const items: SnapshotItem[] = [];
     for (let rank = from; rank < to; ) {
       const { ref, start } = this.#findScannedLeaf(rank);
       const { leaf } = this.node(ref) as LeafNode;
-      for (const end = Math.min(to, start + leaf.items); rank < end; rank++) {
-        const { key, value } = this.readItem(leaf.entryAt(rank - start));
-        items.push({ key: new Uint8Array(key), value: new Uint8Array(value) });
-      }
+      for (const end = Math.min(to, start + leaf.items); rank < end; rank++)
+        items.push(this.readItem(leaf.entryAt(rank - start)));
     }
     return items;
   }
