@@ -139,6 +139,7 @@ export class Checkpointer {
       reports,
       checkpointsInLog: () => this.#checkpointsInLog,
       isCaughtUp: () => deps.isCaughtUp() && !this.isQuarantined,
+      isWriterIdle: () => this.#writer.isIdle,
     });
     this.#agreement = new Agreement(
       options,
@@ -531,8 +532,10 @@ export class Checkpointer {
     this.#detectDivergence();
     // Start chunking first, so that this node's report includes the new checkpoint's progress.
     this.#writer.startNext();
-    const report = this.#buildReport();
+    const retryMs = this.formatChoice.msUntilRetry(now);
+    const report = this.#buildReport(retryMs === 0);
     let inMs = reports.sendIfDue(now, report);
+    if (retryMs > 0) inMs = Math.min(inMs, retryMs);
     if (context.consensus.leads) {
       reports.store(context.self, report);
       inMs = Math.min(inMs, this.#agreement.poll(now));
@@ -644,14 +647,14 @@ export class Checkpointer {
     if (this.#quarantine.reason !== null) this.#waiters.failAll(this.#quarantine.reason);
   }
 
-  #buildReport(): CheckpointReport {
+  #buildReport(retriesConversion: boolean): CheckpointReport {
     const { openMarker, markerIndex } = this.#checkpointsInLog;
     const own = this.#lastOwnCheckpoint;
     const hasRoot = openMarker !== null && own !== null && isAnchorAt(own, openMarker.at);
     const wanted = Math.max(
       this.#waiters.wantedIndex,
       this.#rewriteFromIndex,
-      this.pager?.wantsMarker(this.#checkpointsInLog) === true ? markerIndex + 1 : 0,
+      retriesConversion || this.pager?.wantsMarker(this.#checkpointsInLog) === true ? markerIndex + 1 : 0,
     ) as Index;
     const { progress } = this.#writer;
     const isWriting = openMarker !== null && progress !== null && sameCursor(progress.at, openMarker.at);

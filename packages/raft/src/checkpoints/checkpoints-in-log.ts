@@ -47,6 +47,7 @@ const HOUSEKEEPING_ENTRY_KINDS: ReadonlySet<EntryKind> = new Set([
 export class CheckpointsInLog {
   #configuration: Configuration | null;
   #format: CheckpointFormat | null;
+  #agreedFormat: CheckpointFormat | null;
   #openMarker: OpenMarker | null = null;
   #lastMarker: { readonly index: Index; readonly time: number };
   /** The recent agreed checkpoints, oldest first. */
@@ -62,6 +63,7 @@ export class CheckpointsInLog {
     const { at } = from?.anchor ?? { at: ORIGIN };
     this.#groupTime = from?.root.time ?? 0;
     this.#format = from?.root.format ?? null;
+    this.#agreedFormat = this.#format;
     this.#lastChangeIndex = at.index;
     this.#lastMarker = { index: at.index, time: this.#groupTime };
     this.#agreedAnchors = from === null ? [] : [from.anchor];
@@ -92,6 +94,11 @@ export class CheckpointsInLog {
   /** The format of the newest marker that this node could decode, or else of the checkpoint at which applying started, or null. */
   get format(): CheckpointFormat | null {
     return this.#format;
+  }
+
+  /** The value that {@link format} had at the newest agreed checkpoint. */
+  get agreedFormat(): CheckpointFormat | null {
+    return this.#agreedFormat;
   }
 
   /** The root hash and log position of the newest agreed checkpoint. */
@@ -170,6 +177,7 @@ export class CheckpointsInLog {
     if (outcome.verdict === 'disputed') this.#disputedIndex = open.at.index;
     if (outcome.verdict === 'agreed') {
       this.#disputedIndex = null;
+      this.#agreedFormat = this.#format;
       const all = [...this.#agreedAnchors, { at: open.at, root: outcome.root }];
       this.#agreedAnchors = all.filter(({ at }, i) => i >= all.length - MAX_AGREED_ROOTS || isNeeded(at));
     }

@@ -1,4 +1,4 @@
-import { type MemberKey, toHex } from '@smalti/core';
+import { backoffMs, type Index, type MemberKey, toHex } from '@smalti/core';
 import type { CheckpointFormat } from '@smalti/core/checkpoint';
 import {
   keyOf,
@@ -20,6 +20,9 @@ const FORMAT_2_SIZES = { minBytes: 2048, targetBytes: 4096 };
 
 /** One checkpoint converts this multiple of `paging.overlayBytes`. */
 const STEP_FACTOR = 2;
+
+/** The delay before a failed step is repeated, in milliseconds. It doubles with each failure, up to `fullEveryMs`. */
+const FIRST_RETRY_MS = 5_000;
 
 /** The values of a report's `convertTo` that are not keys. */
 const ALL = 'all';
@@ -88,6 +91,10 @@ function isConverted({ version, unconverted }: CheckpointFormat): boolean {
   return version === 2 && unconverted === undefined;
 }
 
+function hasOtherFrontier(a: CheckpointFormat, b: CheckpointFormat): boolean {
+  return a.version !== b.version || a.unconverted?.fromKey !== b.unconverted?.fromKey;
+}
+
 function reasonToWait(report: FormatReport | null): string | null {
   if (report === null) return 'has not reported to this leader';
   if (report.format === 0) return 'keeps no checkpoints';
@@ -116,11 +123,15 @@ function sharesChunks(from: CheckpointFormat, target: CheckpointFormat): boolean
 /** The dependencies of {@link FormatChoice}. */
 export interface FormatChoiceDeps {
   readonly context: Pick<GroupContext, 'consensus' | 'note'>;
-  readonly options: FormatOptions & Pick<ResolvedCheckpointOptions, 'store' | 'paging'>;
+  readonly options: FormatOptions & Pick<ResolvedCheckpointOptions, 'store' | 'paging' | 'fullEveryMs'>;
   readonly reports: Pick<MemberReports, 'getCurrent' | 'hasPagedMember'>;
-  checkpointsInLog(): Pick<CheckpointsInLog, 'format' | 'agreed'>;
+  checkpointsInLog(): Pick<
+    CheckpointsInLog,
+    'format' | 'agreed' | 'agreedFormat' | 'openMarker' | 'markerIndex'
+  >;
   /** Returns true if this node is online, and neither catches up nor is being repaired. */
   isCaughtUp(): boolean;
+  isWriterIdle(): boolean;
 }
 
 /** Negotiates the checkpoint format: every member reports how far it can convert, and the leader calls {@link chooseFormat}. */
@@ -128,6 +139,7 @@ export class FormatChoice {
   readonly #deps: FormatChoiceDeps;
   readonly #loggedWaits = new Set<string>();
   #hasSpans = true;
+  #retry: { readonly marker: Index; readonly failures: number; readonly at: number } | null = null;
 
   constructor(deps: FormatChoiceDeps) {
     this.#deps = deps;
@@ -159,6 +171,37 @@ export class FormatChoice {
       return { format, convertTo: this.#deps.checkpointsInLog().agreed === null ? ALL : HOLD };
     const frontier = paging.views.nextFrontier(STEP_FACTOR * paging.overlayBytes) ?? HOLD;
     return { format, convertTo: typeof frontier === 'string' ? frontier : toHex(frontier) };
+  }
+
+  /**
+   * Returns the milliseconds until this node should request a marker that repeats a failed step, or 0 if it should now. The frontier
+   * cannot move before that checkpoint, and an idle group has no other reason to take one.
+   */
+  msUntilRetry(now: number): number {
+    const deps = this.#deps;
+    const { format, openMarker, markerIndex } = deps.checkpointsInLog();
+    const { paging, fullEveryMs } = deps.options;
+    if (paging === null || format?.version !== 2) return Number.POSITIVE_INFINITY;
+    if (openMarker !== null || !deps.isWriterIdle() || !deps.isCaughtUp()) return Number.POSITIVE_INFINITY;
+    if (!this.#hasStepFailed(format)) {
+      this.#retry = null;
+      return Number.POSITIVE_INFINITY;
+    }
+    if (this.#retry?.marker !== markerIndex) {
+      const failures = this.#retry?.failures ?? 0;
+      const at = now + backoffMs(FIRST_RETRY_MS, failures, fullEveryMs);
+      this.#retry = { marker: markerIndex, failures: failures + 1, at };
+    }
+    return Math.max(0, this.#retry.at - now);
+  }
+
+  /** Returns true if the group or this node's view has not reached the format of the newest marker, or if the view yields no next frontier. */
+  #hasStepFailed(last: CheckpointFormat): boolean {
+    return (
+      hasOtherFrontier(this.#deps.checkpointsInLog().agreedFormat ?? last, last) ||
+      hasOtherFrontier(this.#deps.options.paging?.views.format ?? last, last) ||
+      (!isConverted(last) && this.report().convertTo === HOLD)
+    );
   }
 
   /** Leader only: returns the format of the next marker. */

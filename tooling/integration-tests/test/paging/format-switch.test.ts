@@ -1,7 +1,8 @@
 import type { Manifest } from '@smalti/core';
 import { type CheckpointFormat, decodeRoot, nameOfChunk } from '@smalti/core/checkpoint';
+import { logReplay } from '@smalti/log-replay';
 import { simHasher } from '@smalti/simulator';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { Cluster, counters, type Options, slowDown } from './counters-cluster.ts';
 
 const PAGED = { paging: { cacheBytes: 0, overlayBytes: 4096 } };
@@ -68,6 +69,24 @@ describe('the conversion to checkpoint format 2', () => {
     expect(count()).toBe(after);
   });
 
+  it.each([['n3'], ['n1', 'n2', 'n3']].map((ids) => ({ ids })))(
+    'repeats a step that fails on $ids in an idle group, with backoff',
+    async ({ ids }) => {
+      const cluster = await setUp();
+      await cluster.startConversion();
+      const captures = ids.map((id) =>
+        vi.spyOn(cluster.member(id).machine, 'createSnapshot').mockImplementation(() => {
+          throw new Error('out of memory');
+        }),
+      );
+      // The step fails at once, and again after 5 and 15 seconds.
+      await cluster.sim.runFor(25_000);
+      expect(captures[0]).toHaveBeenCalledTimes(3);
+      for (const capture of captures) capture.mockRestore();
+      await cluster.expectConverted();
+    },
+  );
+
   it('does not start if no member pages', async () => {
     const cluster = await setUp(() => ({}));
     cluster.oldStores.clear();
@@ -106,6 +125,32 @@ describe('the conversion to checkpoint format 2', () => {
 });
 
 describe('a node of an older release', () => {
+  it('keeps its connection in another group of the same nodes', async () => {
+    const cluster = await new SwitchingCluster(1, () => PAGED, counters, { tap: {} }).ready();
+    cluster.tap.oldProtocolNodes.add('n2');
+    await cluster.boot('n2', { peers: { n1: 'n1' } });
+    const joinOther = (id: string) =>
+      cluster.member(id).node.join({
+        keys: [new TextEncoder().encode('the key of another group')],
+        machine: counters(),
+        sync: [logReplay()],
+        peers: { n1: 'n1', n2: 'n2' },
+        bootstrap: true,
+      });
+    const [, other] = await cluster.sim.complete(Promise.all([joinOther('n1'), joinOther('n2')]));
+    await cluster.sim.complete(other.when.online());
+    const events: string[] = [];
+    void (async () => {
+      for await (const { type } of other.events()) events.push(type);
+    })();
+    await cluster.add(0, 1);
+    await cluster.checkpoint();
+    await cluster.sim.runFor(10_000);
+    expect(cluster.member('n2').group.status().bonds).toEqual([]);
+    await cluster.sim.complete(other.execute(counters.command('add', [0, 1])));
+    expect(events).not.toContain('unbonded');
+  });
+
   it('is refused from the first marker of format 2 on, before that checkpoint is agreed, and after a restart', async () => {
     const cluster = await new SwitchingCluster(1, () => PAGED, counters, { tap: {} }).ready();
     const status = (id: string) => cluster.member(id).group.status();

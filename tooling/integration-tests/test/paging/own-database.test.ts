@@ -1,5 +1,6 @@
 import { THOROUGH } from '@smalti/config/thorough';
 import { type ChunkName, type Logger, SmaltiError, silentLogger, textCodec } from '@smalti/core';
+import { DEFAULT_CHECKPOINT_FORMAT, decodeRoot } from '@smalti/core/checkpoint';
 import type { CheckpointOptions } from '@smalti/raft';
 import { snapshotSync } from '@smalti/snapshot-sync';
 import { describe, expect, it, vi } from 'vitest';
@@ -23,7 +24,7 @@ class Cluster extends SimCluster<Addition, null, number, DatabaseMachine> {
     super({
       size,
       machine: () => new DatabaseMachine(next.db),
-      checkpoints: { keepBytes: 0, paging: { cacheBytes: 0 }, ...options },
+      checkpoints: () => ({ keepBytes: 0, paging: { cacheBytes: 0 }, ...options }),
       sync: () => [snapshotSync()],
       logger: () => logger,
     });
@@ -96,6 +97,24 @@ async function setUp(size = 3, options: Omit<CheckpointOptions, 'store'> = {}) {
 }
 
 describe('a machine with its own database', () => {
+  it('converts to format 2 in steps, across a crash, and rewrites no row for that', async () => {
+    const options = { paging: { cacheBytes: 0, overlayBytes: 4096 }, format: DEFAULT_CHECKPOINT_FORMAT };
+    const { cluster, id, db } = await setUp(3, options);
+    await cluster.add(300, 1000);
+    await cluster.checkpoint();
+    const format = () => decodeRoot(cluster.store(id).getNow(db.root as ChunkName) as Uint8Array).format;
+    expect(format().version).toBe(1);
+    Reflect.deleteProperty(options, 'format');
+    for (const each of cluster.ids) await cluster.restart(each);
+    expect(await cluster.runUntil(() => format().unconverted !== undefined, 20_000)).toBe(true);
+    cluster.crash(id);
+    await cluster.boot(id);
+    await cluster.add(0, 10);
+    await cluster.expectHealthy(1011);
+    expect(format()).toEqual({ ...DEFAULT_CHECKPOINT_FORMAT, version: 2 });
+    expect(db).toMatchObject({ installedRows: 0, rebuilds: 0 });
+  });
+
   it('writes only the rows that differ, at a restart and in a catch-up', async () => {
     const { cluster, id, db } = await setUp();
     await cluster.add(10, 15);

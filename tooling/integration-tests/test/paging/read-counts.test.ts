@@ -45,13 +45,15 @@ it('a paged node opens a million items and answers a read with at most 50 chunk 
     const createSnapshot = (version: number) => repeatItem(capture(version));
     return Object.assign(plain, isPaged ? { emptySnapshot } : { createSnapshot });
   };
-  // The explicit format keeps the reads of a conversion out of the count.
-  const checkpoints = () => (isPaged ? { paging: {}, format: DEFAULT_CHECKPOINT_FORMAT } : {});
+  // The unpaged node writes the format of paged groups, so that no conversion follows the restart.
+  const checkpoints = () =>
+    isPaged ? { paging: {} } : { format: { ...DEFAULT_CHECKPOINT_FORMAT, version: 2 } };
   const cluster = await new SimCluster({ size: 1, machine, checkpoints }).ready();
   const { sim } = cluster;
   const { group } = await cluster.untilLeader();
   await sim.complete(group.execute(texts.command('set', keyOf(0))));
   await sim.complete(group.checkpoints.take());
+  expect(group.checkpoints.list()).toMatchObject([{ format: 2 }]);
 
   isPaged = true;
   using get = vi.spyOn(MemorySnapshotStore.prototype, 'get');
