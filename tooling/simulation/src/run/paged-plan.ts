@@ -123,7 +123,7 @@ function drawFormat(plan: Plan): Plan {
   };
 }
 
-/** Upgrades each node, some after a rollback, and crashes nodes in the steps of the conversion. */
+/** Upgrades the nodes, some after a rollback, and crashes nodes in the conversion. One node may stay old until the other faults end. */
 function drawSwitchFaults(random: SimRandom, { settings, lengthMs }: Plan): PlannedFault[] {
   const plan = (from: number, to: number, fault: string, params: PlannedFault['params']): PlannedFault => ({
     at: Math.round(random.between(from, to) * lengthMs),
@@ -131,14 +131,17 @@ function drawSwitchFaults(random: SimRandom, { settings, lengthMs }: Plan): Plan
     params,
     forMs: 0,
   });
-  const deploys = nodeIds(settings).flatMap((target) => {
+  const upgraded = nodeIds(settings).slice(random.chance(1 / 3) ? 1 : 0);
+  const deploys = upgraded.flatMap((target) => {
     const deploy = (from: number, to: number, isUpgrade: boolean) =>
       plan(from, to, formatDeploy.name, { target, isUpgrade });
     const rollback = random.chance(1 / 4) ? [deploy(0.05, 0.1, true), deploy(0.15, 0.2, false)] : [];
     return [...rollback, deploy(0.2, 0.5, true)];
   });
-  const crashes = [...CONVERSION_POINTS, ...CONVERSION_POINTS].map((point) =>
-    plan(0.3, 0.8, crashWhilePaging.name, { ...crashWhilePaging.draw(random, []), point }),
+  const crashes = CONVERSION_POINTS.flatMap((point) =>
+    [0.1, 0.5, 0.7].map((from) =>
+      plan(from, from + 0.2, crashWhilePaging.name, { ...crashWhilePaging.draw(random, []), point }),
+    ),
   );
   return [...deploys, ...crashes];
 }

@@ -77,6 +77,9 @@ const LIVENESS_TIMEOUT_MS = 10 * TIMING.electionMaxMs;
 const ASYNC_FETCH_TIMEOUT_MS = 60_000;
 /** The time allowed for an idle group to convert its checkpoint, with the longest pause between steps. */
 const CONVERSION_TIMEOUT_MS = 90_000;
+/** How long a healthy group runs with its last old members, and how long a run then waits for the crashes in the conversion. */
+const MIXED_GROUP_MS = 1_500;
+const CONVERSION_CRASHES_MS = 8_000;
 /** The time allowed for the operator to resolve state machine failures, and how long a poison command may still be in flight. */
 const OPERATOR_TIMEOUT_MS = 40_000;
 const POISON_IN_FLIGHT_MS = 3_000;
@@ -151,6 +154,7 @@ class Run {
       for (const name of this.#plan.workloads) repeatWorkload(this.#clients, findWorkload(name));
       for (const fault of this.#plan.faults) sim.schedule(fault.at, fault.fault, () => this.#inject(fault));
       await this.#stepUntil(() => sim.now >= this.#readyAt + this.#plan.lengthMs);
+      await this.#crashDuringConversion();
       await this.#healAndConverge();
     }
     this.#runFinalChecks();
@@ -307,13 +311,41 @@ class Run {
     if (forMs > 0) sim.schedule(forMs, `end of ${fault}`, end);
   }
 
+  #heal(): void {
+    this.#world.note('everything heals');
+    for (const end of this.#pendingUndos) end();
+    heal(this.#world);
+  }
+
+  /**
+   * A conversion to checkpoint format 2 needs every member, so it seldom gets far under the planned faults. This phase stops those faults,
+   * completes the rolling upgrade, and crashes nodes in the next steps while the workloads go on.
+   */
+  async #crashDuringConversion(): Promise<void> {
+    const { sim, oracle, formatSwitch } = this.#world;
+    if (formatSwitch === null || oracle.violation !== null) return;
+    if (formatSwitch.isSettled()) return formatSwitch.upgradeAll();
+    const runUntil = (limitMs: number, holds: () => boolean): Promise<void> => {
+      const end = sim.now + limitMs;
+      return this.#stepUntil(() => sim.now > end || holds());
+    };
+    formatSwitch.restartOldLeader();
+    this.#heal();
+    if (!(await this.#checkLiveness(sim.now))) return;
+    await runUntil(MIXED_GROUP_MS, () => formatSwitch.hasStarted);
+    formatSwitch.upgradeAll();
+    formatSwitch.armCrashes();
+    await runUntil(
+      CONVERSION_CRASHES_MS,
+      () => formatSwitch.pendingCrashes === 0 || formatSwitch.isSettled(),
+    );
+  }
+
   /** Stops the faults, then waits for a leader, an accepted write, and equal states on all nodes. */
   async #healAndConverge(): Promise<void> {
     const { sim, oracle } = this.#world;
     if (oracle.violation !== null) return;
-    this.#world.note('everything heals');
-    for (const end of this.#pendingUndos) end();
-    heal(this.#world);
+    this.#heal();
     const healed = sim.now;
     if (!(await this.#checkLiveness(healed))) return;
     this.#clients.stopped = true;

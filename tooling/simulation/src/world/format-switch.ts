@@ -3,6 +3,7 @@ import { type CheckpointFormat, decodeMarker } from '@smalti/core/checkpoint';
 import { membersOf } from '@smalti/core/internal';
 import type { CheckpointOptions } from '@smalti/raft';
 import type { Checker } from '../observe/checker.ts';
+import { CONVERSION_POINTS } from './crash-points.ts';
 import type { Member } from './member.ts';
 import type { FormatSwitchSettings } from './settings.ts';
 import type { World } from './world.ts';
@@ -20,6 +21,8 @@ function frontierOf({ version, unconverted }: CheckpointFormat): string {
  */
 export class FormatSwitch implements Checker {
   readonly name = 'the checkpoint format advances, and only when every member supports it';
+  /** The number of crashes from {@link armCrashes} whose nodes have not restarted yet. */
+  pendingCrashes = 0;
   readonly #world: World;
   readonly #settings: FormatSwitchSettings;
   readonly #upgraded = new Set<string>();
@@ -45,7 +48,7 @@ export class FormatSwitch implements Checker {
   /** Restarts a node with the new or the old program. Returns false if it has that program, or if it is too late for a rollback. */
   deploy(member: Member, isUpgrade: boolean): boolean {
     const { id } = member;
-    if (this.#upgraded.has(id) === isUpgrade || (!isUpgrade && this.#steps.size > 0)) return false;
+    if (this.#upgraded.has(id) === isUpgrade || (!isUpgrade && this.hasStarted)) return false;
     if (isUpgrade) for (const nodes of [this.#upgraded, this.#everUpgraded]) nodes.add(id);
     else this.#upgraded.delete(id);
     if (member.condition !== 'down') {
@@ -57,6 +60,30 @@ export class FormatSwitch implements Checker {
 
   upgradeAll(): void {
     for (const member of this.#world.members) this.deploy(member, true);
+  }
+
+  /** A rolling upgrade leaves the leadership with the last old node, but only an upgraded leader could start the conversion too early. */
+  restartOldLeader(): void {
+    const { leader } = this.#world;
+    if (leader != null && !this.#upgraded.has(leader.id)) this.#world.restart(leader);
+  }
+
+  /** Crashes the next paged node that reaches each of the `CONVERSION_POINTS`. */
+  armCrashes(): void {
+    const { crashPoints, random, sim } = this.#world;
+    this.pendingCrashes = CONVERSION_POINTS.length;
+    for (const point of CONVERSION_POINTS)
+      crashPoints.atPaging(point, random.pick(['power loss', 'kill'] as const), (member) =>
+        sim.schedule(random.between(20, 1_000), 'restart', () => {
+          this.pendingCrashes -= 1;
+          this.#world.boot(member);
+        }),
+      );
+  }
+
+  /** True once a node has written a marker of format 2. */
+  get hasStarted(): boolean {
+    return this.#steps.size > 0;
   }
 
   /** Returns true if the checkpoint at this index converts a part of the state. */
@@ -79,7 +106,7 @@ export class FormatSwitch implements Checker {
     for (const entry of entries) {
       if (entry.kind !== EntryKind.marker) continue;
       if (frontierOf(decodeMarker(payloadOf(entry)).format) <= this.#agreed.frontier) continue;
-      if (this.#steps.size === 0) this.#onFirstStep(node, entry);
+      if (!this.hasStarted) this.#onFirstStep(node, entry);
       this.#steps.add(entry.index);
     }
   };

@@ -7,7 +7,6 @@ export function heal(world: World): void {
   network.heal();
   network.set({ delay: settings.delay, bytesPerMs: settings.bytesPerMs, loss: 0 });
   crashPoints.clear();
-  world.formatSwitch?.upgradeAll();
   reorderer.duplicateShare = 0;
   reorderer.delayShare = 0;
   for (const member of members) {
