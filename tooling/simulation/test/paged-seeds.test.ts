@@ -8,7 +8,7 @@ import { Totals } from '../src/run/totals.ts';
 import { CONVERSION_POINTS, PAGING_POINTS } from '../src/world/crash-points.ts';
 
 /** These seeds are cheap, and together they reach all the `SITUATIONS`. */
-const DEFAULT_SEEDS = [21, 26, 66, 11, 39, 6];
+const DEFAULT_SEEDS = [21, 205, 209, 266];
 
 const SITUATIONS = [
   'paging switched',

@@ -46,11 +46,14 @@ export const PAGING_BUGS: readonly Bug[] = [
       marks: { 'no-stored-in-install': 'false' },
     },
   }),
-  ...bugsFor(FORMAT_SWITCH_TESTS, /waits for a learner/, {
+  ...pagedSeedBugs(/^the checkpoint format advances.* writes a marker of format 2/, {
     'switch-ignores-old-members': {
       what: 'A leader converts the checkpoints although a member reports format 1',
+      seed: 272,
       marks: { 'members-read-format': '1' },
     },
+  }),
+  ...bugsFor(FORMAT_SWITCH_TESTS, /waits for a learner/, {
     'switch-ignores-learners': {
       what: 'A leader asks only the voters whether they support format 2',
       marks: { 'format-members': 'context.consensus.configuration.voters.map(keyOf)' },
