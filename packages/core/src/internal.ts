@@ -11,6 +11,7 @@ export {
   NEWEST_CHECKPOINT_VERSION,
   NODE_CHECKPOINT_FORMAT,
 } from './building-blocks/checkpoint/format.ts';
+export { readItemBatches } from './building-blocks/checkpoint/item-source.ts';
 export { rootVersionOf } from './building-blocks/checkpoint/root.ts';
 export { InFlightMap } from './building-blocks/client-session/in-flight-map.ts';
 export { ClosableIterator, type IteratorSource } from './building-blocks/closable-iterator.ts';

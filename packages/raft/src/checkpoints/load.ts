@@ -8,9 +8,9 @@ import {
   type Snapshot,
   type SnapshotStateMachine,
 } from '@smalti/core';
-import { type CheckpointRoot, StateSection } from '@smalti/core/checkpoint';
+import { type CheckpointRoot, DEFAULT_CHECKPOINT_FORMAT, StateSection } from '@smalti/core/checkpoint';
 import { SessionTable, SessionTableReader } from '@smalti/core/client-session';
-import { type CheckpointViews, machineError, versionsOf } from '@smalti/core/internal';
+import { type CheckpointViews, machineError, readItemBatches, versionsOf } from '@smalti/core/internal';
 import type { Steps } from '@smalti/core/steps';
 import type { GenesisEntry } from '../bootstrap/bootstrap.ts';
 import type { InstallableState } from '../machine/machine-calls.ts';
@@ -115,7 +115,9 @@ export function openInitialState({
   const opened = openSnapshot(view, version, machine, views, title);
   const snapshot = opened ?? emptySnapshot(version, machine, title);
   try {
-    if (opened === null && view.length > 0) snapshot.append(view.items(0, view.length));
+    if (opened === null)
+      for (const items of readItemBatches(view, DEFAULT_CHECKPOINT_FORMAT.maxBytes, 0, view.length))
+        snapshot.append(items);
   } catch (error) {
     snapshot.release();
     throw machineError(`cannot load ${title}: append of the state machine's snapshot`, error);

@@ -98,34 +98,68 @@ describe.each([
   });
 });
 
-it('a large initial state is read on demand, and released before its machine closes', async () => {
+describe('a large initial state', () => {
   const nameOf = (rank: number) => `account ${String(rank).padStart(6, '0')}`;
-  const calls: string[] = [];
-  let itemsRead = 0;
-  const generated: Snapshot = {
-    length: 100_000,
-    items(from, to) {
-      itemsRead += to - from;
-      return Array.from({ length: to - from }, (_, i) => ({
+  const account = nameOf(77_000);
+
+  /** Starts a sole voter whose first snapshot generates 100,000 accounts. */
+  async function start(machine: Bank) {
+    const items = vi.fn<Snapshot['items']>((from, to) =>
+      Array.from({ length: to - from }, (_, i) => ({
         key: textCodec.encode(nameOf(from + i)),
         value: textCodec.encode(String(from + i)),
-      }));
-    },
-    append() {},
-    release: () => void calls.push('release'),
-  };
-  const machine = Object.assign(bank(true), { close: () => void calls.push('close') });
-  vi.spyOn(machine, 'createSnapshot').mockReturnValueOnce(generated);
-  const cluster = await new SimCluster<string, string, number, Bank>({
-    size: 1,
-    machine: () => machine,
-    checkpoints: PAGED,
-  }).ready();
-  const { group, node } = cluster.member('n1');
-  await cluster.sim.complete(group.execute(nameOf(77_000)));
-  expect((await cluster.sim.complete(group.query(nameOf(77_000), 'strong'))).result).toBe(77_010);
-  expect(itemsRead).toBeLessThan(200);
-  expect(calls).toEqual([]);
-  await cluster.sim.complete(node.close());
-  expect(calls).toEqual(['release', 'close']);
+      })),
+    );
+    const release = vi.fn();
+    vi.spyOn(machine, 'createSnapshot').mockReturnValueOnce({ length: 100_000, items, append() {}, release });
+    const cluster = await new SimCluster<string, string, number, Bank>({
+      size: 1,
+      machine: () => machine,
+      checkpoints: PAGED,
+    }).ready();
+    const { group, node } = cluster.member('n1');
+    return { sim: cluster.sim, group, node, items, release };
+  }
+
+  it('is read on demand, and released before its machine closes', async () => {
+    const close = vi.fn();
+    const { sim, group, node, items, release } = await start(Object.assign(bank(true), { close }));
+    await sim.complete(group.execute(account));
+    expect((await sim.complete(group.query(account, 'strong'))).result).toBe(77_010);
+    expect(items.mock.calls.reduce((sum, [from, to]) => sum + to - from, 0)).toBeLessThan(200);
+    expect(release).not.toHaveBeenCalled();
+    await sim.complete(node.close());
+    expect(release).toHaveBeenCalledOnce();
+    expect(close).toHaveBeenCalledAfter(release);
+  });
+
+  it.each<[string, Snapshot['items']]>([
+    ['throws', () => expect.fail('the file cannot be read')],
+    ['returns text', () => [{ key: textCodec.encode(account), value: 'text' as never }]],
+  ])('is repaired after a read that %s, even if the command catches errors', async (_, read) => {
+    const machine = bank(true);
+    const { apply } = machine;
+    machine.apply = (name, context) => {
+      try {
+        return apply(name, context);
+      } catch {
+        return 0;
+      }
+    };
+    const { sim, group, items } = await start(machine);
+    items.mockImplementationOnce(read);
+    group.execute(account).catch(() => {});
+    await sim.runFor(30_000);
+    expect((await sim.complete(group.query(account, 'strong'))).result).toBe(77_010);
+  });
+
+  it('reaches a machine that declines views in batches', async () => {
+    const machine = bank(false);
+    const lengths: number[] = [];
+    const append: Snapshot['append'] = ({ length }) => void lengths.push(length);
+    machine.emptySnapshot = () => Object.assign(PagedStore.snapshotOf(null), { append });
+    await start(machine);
+    expect(lengths.reduce((sum, length) => sum + length)).toBe(100_000);
+    expect(Math.max(...lengths)).toBeLessThanOrEqual(256);
+  });
 });

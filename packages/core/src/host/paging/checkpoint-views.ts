@@ -16,7 +16,7 @@ import { CHECK_HEAP } from '../checked-plugins/machine-hooks.ts';
 import type { PagedReads } from '../checked-plugins/service-hooks.ts';
 import { ChunkCache } from './chunk-cache.ts';
 import { ConversionSteps } from './conversion-steps.ts';
-import { copyItem, type InitialItems, InitialView, keepInitialItems } from './initial-view.ts';
+import { checkRange, copyItem, type InitialItems, InitialView, keepInitialItems } from './initial-view.ts';
 import { isStackOverflow, SpeculativeReads } from './speculative-reads.ts';
 import { StoredSubtree } from './stored-subtree.ts';
 import { type ChunkSource, StoredTree } from './stored-tree.ts';
@@ -154,7 +154,7 @@ export class CheckpointViews {
   open(checkpoint: StoredCheckpoint | null, isRepair = false): CheckpointView {
     const checkHeap = (): void => this.checkHeap();
     if (checkpoint === null && this.#initialItems !== null && this.#initialItems.length > 0)
-      return new InitialView(this.#initialItems, checkHeap);
+      return new InitialView(this.#initialItems, checkHeap, (error) => this.report(error));
     const tree = this.#openTree(checkpoint?.root ?? null);
     const view: StoredView = new StoredView(checkpoint, tree, {
       lease: (root) => this.#deps.store.lease(root, Number.MAX_SAFE_INTEGER),
@@ -275,7 +275,7 @@ class StoredView implements CheckpointView, StoredBase {
   }
 
   items(from: number, to: number): readonly SnapshotItem[] {
-    this.#checkRange(from, to);
+    checkRange(from, to, this.length);
     return this.#guardRead((tree) => tree.borrowItems(from, to).map(copyItem));
   }
 
@@ -284,7 +284,7 @@ class StoredView implements CheckpointView, StoredBase {
   }
 
   span(from: number, to: number): SnapshotSpan {
-    this.#checkRange(from, to);
+    checkRange(from, to, this.length);
     return new StoredSpan(this, from, to - from);
   }
 
@@ -341,11 +341,5 @@ class StoredView implements CheckpointView, StoredBase {
   #requireTree(): StoredTree {
     if (this.#tree === null) throw new Error(`the view of the checkpoint ${this.root} was released`);
     return this.#tree;
-  }
-
-  #checkRange(from: number, to: number): void {
-    if (Number.isInteger(from) && Number.isInteger(to) && from >= 0 && from <= to && to <= this.length)
-      return;
-    throw new RangeError(`invalid range ${from} to ${to}: the view has ${this.length} items`);
   }
 }

@@ -1,3 +1,4 @@
+import { DamagedChunk } from '../../building-blocks/checkpoint/damaged-chunk.ts';
 import { compareBytes } from '../../codec/compare-bytes.ts';
 import type { CheckpointView, KeyPosition } from '../../contracts/machine/checkpoint-view.ts';
 import type { Snapshot, SnapshotItem, SnapshotSpan } from '../../contracts/machine/state-machine.ts';
@@ -23,8 +24,9 @@ export function keepInitialItems(snapshot: Snapshot): InitialItems {
     const { length } = snapshot;
     const copy = copyIfSmall(snapshot);
     if (copy !== null) return { length, items: (from, to) => copy.slice(from, to), release() {} };
-    // A checked snapshot refuses reads while the state is damaged, but a repair needs these items.
-    const source = snapshot instanceof CheckedSnapshot ? snapshot.inner : snapshot;
+    // The given wrapper refuses reads while the state is damaged, but a repair needs these items.
+    const inner = snapshot instanceof CheckedSnapshot ? snapshot.inner : snapshot;
+    const source = new CheckedSnapshot(inner, { method: 'the first createSnapshot', released() {} });
     isKept = true;
     return { length, items: (from, to) => source.items(from, to), release: () => snapshot.release() };
   } finally {
@@ -52,22 +54,23 @@ export class InitialView implements CheckpointView {
   readonly root = '0'.repeat(64) as ChunkName;
   readonly length: number;
   readonly [CHECK_HEAP]: () => void;
+  readonly #onFailed: (error: DamagedChunk) => void;
   /** Null after the release. */
   #items: InitialItems | null;
 
-  constructor(items: InitialItems, checkHeap: () => void) {
+  constructor(items: InitialItems, checkHeap: () => void, onFailed: (error: DamagedChunk) => void) {
     this.length = items.length;
     this.#items = items;
     this[CHECK_HEAP] = checkHeap;
+    this.#onFailed = onFailed;
   }
 
   seek(key: Uint8Array): KeyPosition {
     this[CHECK_HEAP]();
-    const source = this.#requireItems();
     let rank = 0;
     for (let end = this.length; rank < end; ) {
       const middle = (rank + end) >> 1;
-      const item = source.items(middle, middle + 1)[0] as SnapshotItem;
+      const item = this.#read(middle, middle + 1)[0] as SnapshotItem;
       const order = compareBytes(item.key, key);
       if (order === 0) return { rank: middle, value: new Uint8Array(item.value) };
       if (order < 0) rank = middle + 1;
@@ -77,7 +80,8 @@ export class InitialView implements CheckpointView {
   }
 
   items(from: number, to: number): readonly SnapshotItem[] {
-    return this.#requireItems().items(from, to).map(copyItem);
+    checkRange(from, to, this.length);
+    return this.#read(from, to).map(copyItem);
   }
 
   /** The span has no chunks to reuse, so a checkpoint reads its items. */
@@ -93,10 +97,22 @@ export class InitialView implements CheckpointView {
     this.#items = null;
   }
 
-  #requireItems(): InitialItems {
+  /** A failed read concerns this node alone. It counts as damage, so that a command which catches the error has no effect. */
+  #read(from: number, to: number): readonly SnapshotItem[] {
     if (this.#items === null) throw new Error('the view of the initial state was released');
-    return this.#items;
+    try {
+      return this.#items.items(from, to);
+    } catch (error) {
+      this.#onFailed(new DamagedChunk(this.root, `cannot read the initial state: ${String(error)}`, error));
+      throw error;
+    }
   }
+}
+
+/** @throws RangeError unless the range lies within a view of `length` items. */
+export function checkRange(from: number, to: number, length: number): void {
+  if (Number.isInteger(from) && Number.isInteger(to) && from >= 0 && from <= to && to <= length) return;
+  throw new RangeError(`invalid range ${from} to ${to}: the view has ${length} items`);
 }
 
 export function copyItem({ key, value }: SnapshotItem): SnapshotItem {
