@@ -77,6 +77,8 @@ class Node {
 
   /** Writes and verifies a fresh backup file. The node must lead, because this also waits until the archive has the checkpoint. */
   async backUp() {
+    // A later checkpoint can overtake this one. The archived log then leads to it only from an earlier one.
+    await this.#untilArchived(1);
     const bytes = new Uint8Array(await (await this.get('/admin/backup?fresh=true')).arrayBuffer());
     const read = async (offset: number, length: number) => bytes.slice(offset, offset + length);
     const { root } = await verifyBackup(
@@ -86,10 +88,14 @@ class Node {
     const { index } = root.anchor;
     const file = join(scratch.path, `${index}.backup`);
     writeFileSync(file, bytes);
+    await this.#untilArchived(index);
+    return { file, index, format: root.format };
+  }
+
+  async #untilArchived(index: number): Promise<void> {
     const status = async () =>
       (await (await this.get('/status?digest=none')).json()) as { archive: { index: number | null } };
     await expect.poll(async () => (await status()).archive.index ?? 0, POLL).toBeGreaterThanOrEqual(index);
-    return { file, index, format: root.format };
   }
 }
 
