@@ -74,8 +74,8 @@ export class SmaltiSessionStore extends expressSession.Store {
 
   async #touch(id: string, session: SessionData): Promise<void> {
     const renewal = this.#sessions.expire(id, this.#ttlOf(session));
-    const maxAge = maxAgeOf(session);
-    if (this.#storedInfo.get(session)?.maxAge !== maxAge) return await renewal;
+    const maxAge = this.#storedInfo.get(session)?.maxAge;
+    if (maxAge === undefined || !isSameMaxAge(maxAge, maxAgeOf(session))) return await renewal;
     // A concurrent request may have saved another `maxAge`, whose TTL the renewal replaces. The read follows the renewal in call order.
     const [, current] = await Promise.all([renewal, this.#sessions.get(id)]);
     if (current !== null && maxAgeOf(current) !== maxAge)
@@ -93,4 +93,12 @@ export class SmaltiSessionStore extends expressSession.Store {
 
 function maxAgeOf({ cookie }: Partial<SessionData>): number | null {
   return typeof cookie?.originalMaxAge === 'number' ? Math.max(0, cookie.originalMaxAge) : null;
+}
+
+/** express-session reads the clock twice to renew a cookie, and the time in between is missing from its `originalMaxAge`. */
+const RENEWAL_DRIFT_MS = 1_000;
+
+function isSameMaxAge(stored: number | null, renewed: number | null): boolean {
+  if (stored === null || renewed === null) return stored === renewed;
+  return renewed <= stored && stored - renewed < RENEWAL_DRIFT_MS;
 }

@@ -225,6 +225,19 @@ describe.each([
       },
     );
 
+    it.runIf(start === startExpress)(
+      'keeps that longer life if the renewed cookie has lost a millisecond',
+      async () => {
+        const { here, there, gate, ttl } = await logIn({ maxAge: 5 * MINUTE, ttlMs: 5 * MINUTE });
+        const slow = here(`wait=1&maxAge=${5 * MINUTE - 1}`);
+        await gate.reached;
+        await there(`user=remembered&maxAge=${600 * MINUTE}`);
+        gate.open();
+        await slow;
+        expect(ttl()).toBe(600);
+      },
+    );
+
     it('does not end a session that others have renewed during a request that outlasts its maxAge', async () => {
       vi.useFakeTimers({ toFake: ['Date'] });
       onTestFinished(() => void vi.useRealTimers());
