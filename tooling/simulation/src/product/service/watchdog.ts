@@ -94,7 +94,7 @@ export class SimulatedWatchdog {
   }
 }
 
-/** All scheduled commands count as one caller's. Other calls without a caller are told apart by their input. */
+/** Scheduled commands share one key. Other calls without a caller are keyed by their input. */
 function isSimilar(a: LimitedCall, b: LimitedCall): boolean {
   if (a.name !== b.name || a.caller !== b.caller) return false;
   return a.caller !== null || a.name === 'expire' || a.id === b.id;
