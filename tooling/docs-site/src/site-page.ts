@@ -2,8 +2,8 @@ import { posix } from 'node:path';
 
 /** The possible link targets on the site. */
 export interface LinkTargets {
-  /** The first entry point of the published package in `folder`, or null. */
-  packageIn(folder: string): string | null;
+  /** The path of the API page for the package in `folder`, or null. */
+  apiPageOf(folder: string): string | null;
   /** Returns whether a page or image is on the site. Paths are relative to the repository root. */
   exists(path: string): boolean;
 }
@@ -27,8 +27,8 @@ export function toSitePage(
     if (picture !== '' || /^([a-z][a-z+.-]*:|#)/i.test(link)) return all;
     const target = posix.join(posix.dirname(path), link.replace(/#.*/, ''));
     if (places.exists(target)) return all;
-    const name = places.packageIn(target.replace(/\/README\.md$/, ''));
-    return name === null ? label : `{@link "${name}"! | ${label.replaceAll('`', '')}}`;
+    const page = places.apiPageOf(target.replace(/\/README\.md$/, ''));
+    return page === null ? label : `[${label}](${posix.relative(posix.dirname(path), page)})`;
   };
   const body = text
     .replaceAll(/^<!-- .* -->\n+/gm, '')

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { type LinkTargets, toSitePage } from '../src/site-page.ts';
 
 const places: LinkTargets = {
-  packageIn: (folder) => (folder === 'packages/core' ? '@smalti/core' : null),
+  apiPageOf: (folder) => (folder === 'packages/core' ? 'docs/api/core.md' : null),
   exists: (path) => path === 'docs/words.md',
 };
 
@@ -22,7 +22,7 @@ title: "Manual"
 
 # Manual
 
-[a node](words.md#node), {@link "@smalti/core"! | core}, a tool, [there](https://example.com)
+[a node](words.md#node), [\`core\`](api/core.md), a tool, [there](https://example.com)
 \`\`\`ts
 [code](../x)
 \`\`\`

@@ -28,7 +28,13 @@ export interface Example {
 const packageFolder = join(import.meta.dirname, '..');
 const runTimeoutMs = 30_000;
 
+/** Reads the hand-written documents. */
 export function readDocuments(root: string): SourceFile[] {
+  return readAllDocuments(root).filter(({ path }) => !path.startsWith('docs/api/'));
+}
+
+/** Reads the hand-written documents and the generated API reference. */
+export function readAllDocuments(root: string): SourceFile[] {
   return globSync(['*.md', 'docs/**/*.md', 'tooling/*.md', '{packages,apps,tooling}/*/*.md'], { cwd: root })
     .filter((path) => !path.endsWith('CHANGELOG.md'))
     .sort()

@@ -1,4 +1,5 @@
 export { readDocuments } from './docs.ts';
+export { anchorsOf } from './links.ts';
 export { publishedPackages } from './manifests.ts';
 export {
   type Manifest,

@@ -26,15 +26,22 @@ export function targetsIn(root: string): LinkTargets {
 
 export function checkLinks({ path, text }: SourceFile, target: LinkTargets): Violation[] {
   const prose = withoutCode(text);
+  // An API page has hundreds of links to the same few pages.
+  const anchorsByPath = new Map<string, ReadonlySet<string> | null>([[path, anchorsOf(text)]]);
   return [...prose.matchAll(LINK)].flatMap(({ 1: link = '', index }) => {
     if (/^[a-z][a-z+.-]*:/i.test(link)) return [];
     const [to = '', anchor] = link.split('#');
     const at = to === '' ? path : posix.join(posix.dirname(path), to);
-    const shown = to === '' ? text : target.textAt(at);
-    const line = prose.slice(0, index).split('\n').length;
-    if (shown === null) return [{ path, line, message: `links to ${at}, which does not exist` }];
-    if (anchor === undefined || anchorsOf(shown).has(anchor)) return [];
-    return [{ path, line, message: `links to #${anchor}, but ${at} has no such heading` }];
+    if (!anchorsByPath.has(at)) {
+      const shown = target.textAt(at);
+      anchorsByPath.set(at, shown === null ? null : anchorsOf(shown));
+    }
+    const anchors = anchorsByPath.get(at);
+    if (anchors && (anchor === undefined || anchors.has(anchor))) return [];
+    const message = anchors
+      ? `links to #${anchor}, but ${at} has no such heading`
+      : `links to ${at}, which does not exist`;
+    return [{ path, line: prose.slice(0, index).split('\n').length, message }];
   });
 }
 

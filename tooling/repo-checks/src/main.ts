@@ -1,13 +1,13 @@
 /** Runs the checks that need no build, for `pnpm lint`. The test command runs all of them. */
 import { checks } from './all.ts';
-import { readDocuments } from './docs.ts';
+import { readAllDocuments } from './docs.ts';
 import { checkLinks, targetsIn } from './links.ts';
 import { checkManualSize } from './manual-size.ts';
 import { format, readRepository, repositoryRoot } from './repository.ts';
 
 const repository = readRepository();
 const linkTargets = targetsIn(repositoryRoot);
-const documents = readDocuments(repositoryRoot);
+const documents = readAllDocuments(repositoryRoot);
 const violations = [
   ...Object.values(checks).flatMap((check) => check(repository)),
   ...documents.flatMap((document) => checkLinks(document, linkTargets)),

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { readDocuments } from '../src/docs.ts';
+import { readAllDocuments } from '../src/docs.ts';
 import { anchorsOf, checkLinks, targetsIn } from '../src/links.ts';
 import { format, readRepository, repositoryRoot } from '../src/repository.ts';
 
@@ -16,7 +16,9 @@ const check = (...lines: string[]) =>
 describe('links in documents', () => {
   it('lead to existing files and headings in this repository', () => {
     const target = targetsIn(repositoryRoot);
-    expect(readDocuments(repositoryRoot).flatMap((each) => checkLinks(each, target).map(format))).toEqual([]);
+    expect(readAllDocuments(repositoryRoot).flatMap((each) => checkLinks(each, target).map(format))).toEqual(
+      [],
+    );
   });
 
   it('are refused if they are broken', () => {

@@ -27,6 +27,19 @@ describe('the size of the manual', () => {
     ]);
   });
 
+  it('limits all pages together, with their tables, but not the internals or the API reference', () => {
+    const full = {
+      'docs/guides/a.md': words(20_000),
+      'docs/reference/b.md': words(30_000),
+      'docs/internals/c.md': words(1),
+      'docs/api/d.md': 'unless '.repeat(10_000),
+    };
+    expect(check(full)).toEqual([]);
+    expect(check({ ...full, 'docs/README.md': '| word |' })).toEqual([
+      expect.stringContaining('has 50001 hand-written words'),
+    ]);
+  });
+
   it('allows three qualifiers in 1,000 words, and finds one that a line break splits', () => {
     const page = `${words(1_000)} Unless, except, up to, but no exception`;
     expect(check({ 'docs/guides/a.md': page })).toEqual([]);

@@ -59,7 +59,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   'test:dashboard': thoroughTests('test/processes/page'),
   'test:deploy': thoroughTests('test/deploy', '--no-file-parallelism'),
   'test:replacement': thoroughTests('test/processes/replacement'),
-  site: { build: ['./packages/*'], args: ['tooling/docs-site/src/main.ts'] },
+  site: { build: [], args: ['tooling/docs-site/src/main.ts'] },
   bench: { build: [CLUSTER_PACKAGE, '@smalti/benchmarks...'], args: ['tooling/benchmarks/src/main.ts'] },
   'test:upgrade': {
     build: [CLUSTER_PACKAGE, '@smalti/compatibility...', 'create-smalti-plugin'],
@@ -72,7 +72,7 @@ const command = COMMANDS[name];
 if (command === undefined) {
   console.error(`unknown command "${name}"; use one of: ${Object.keys(COMMANDS).join(', ')}`);
   process.exitCode = 2;
-} else if (await buildQuietly(command.build)) {
+} else if (command.build.length === 0 || (await buildQuietly(command.build))) {
   process.chdir(join(root, command.cwd ?? '.'));
   replaceProcess([...command.args, ...args], { ...process.env, ...command.env });
 } else {

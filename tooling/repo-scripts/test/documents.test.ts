@@ -64,10 +64,16 @@ it('a package ships the guides of its README, with their reference pages', () =>
   );
 });
 
+it('a package ships the API pages of its exports', () => {
+  const paths = [...collectDocuments('packages/client', () => false, linksOf(root, repository)).keys()];
+  expect(paths).toEqual(expect.arrayContaining(['docs/api/client.md', 'docs/api/jobs.md']));
+  expect(paths).not.toContain('docs/api/simulator.md');
+});
+
 it('smalti ships all pages of the index, and the alert rules', () => {
   const documents = collectDocuments('packages/smalti', () => false, linksOf(root, repository));
   expect([...documents.keys()]).toEqual(
-    expect.arrayContaining(['docs/toolkit/paging.md', 'docs/prometheus-alerts.yml']),
+    expect.arrayContaining(['docs/toolkit/paging.md', 'docs/api/group.md', 'docs/prometheus-alerts.yml']),
   );
 });
 

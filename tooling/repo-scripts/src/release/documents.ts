@@ -11,7 +11,8 @@ export interface Links {
 }
 
 /**
- * Returns the documents that ship with a package, by their paths in it: its README, the pages that it links to, and the reference pages of those. The index brings all pages.
+ * Returns the documents that ship with a package, by their paths in it: its README, the pages that it links to, and the reference pages of those.
+ * The API pages with the package's exports ship too. The index brings all pages.
  * Links are rewritten to point into the package, to other packages' pages, or to the repository. Any other link becomes plain
  * text.
  *
@@ -29,7 +30,15 @@ export function collectDocuments(
     guide,
     ...linkedFrom(guide, guide === 'docs/README.md' ? PAGE_PATTERN : REFERENCE_PAGE),
   ]);
-  const places = new Map([[readme, 'README.md'], ...guides.map((path) => [path, path] as const)]);
+  const name = links.packageIn(folder);
+  const exported = new RegExp(`^Exported by: .*\`${name}[\`/]`, 'm');
+  const apiPages = linkedFrom(API_INDEX, API_PAGE).filter(
+    (page) => guides.includes(API_INDEX) || exported.test(links.read(page) ?? ''),
+  );
+  const places = new Map([
+    [readme, 'README.md'],
+    ...[...guides, ...apiPages].map((path) => [path, path] as const),
+  ]);
 
   const attachments = new Set<string>();
   const packed = [...places].flatMap(([source, place]): [string, string][] => {
@@ -59,6 +68,8 @@ export function collectDocuments(
 
 const PAGE_PATTERN = /^docs\/.+\.md$/;
 const REFERENCE_PAGE = /^docs\/reference\/.+\.md$/;
+const API_INDEX = 'docs/api/README.md';
+const API_PAGE = /^docs\/api\/.+\.md$/;
 const LINK = /\[((?:[^[\]]|\[[^\]]*\])*)\]\(([^()\s]+)\)/g;
 
 /** Returns the repository paths that a document links to. */

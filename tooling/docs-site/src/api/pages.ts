@@ -1,0 +1,213 @@
+/** Renders the entries as Markdown pages, which read the same in the repository, in a package and on the site. */
+import { anchorsOf } from '@smalti/repo-checks';
+import { type CommentDisplayPart, type CommentTag, Reflection, ReflectionKind } from 'typedoc';
+import { type Api, type Entry, partsOf, withMembers } from './entries.ts';
+import { formatDeclaration, formatSignature, formatType, keywordOf } from './signatures.ts';
+import { API_FOLDER, API_INDEX, findSubject, SUBJECTS, type Subject } from './subjects.ts';
+
+const NOTICE = '<!-- Generated from the doc comments by `pnpm generate`. Do not edit. -->';
+/** Blocks marked `ts` are programs that compile, which a signature is not. The examples are compiled from their comments. */
+const FENCE = '```typescript';
+
+/** Returns the text of each page, by its path from the repository root. */
+export function renderPages(api: Api): Map<string, string> {
+  const bySubject = new Map(SUBJECTS.map((subject): [Subject, Entry[]] => [subject, []]));
+  for (const entry of api.entries.toSorted(compareEntries)) {
+    const subject = findSubject(entry.path);
+    if (subject === undefined)
+      throw new Error(`no API page covers ${entry.path}; add its folder to SUBJECTS`);
+    bySubject.get(subject)?.push(entry);
+  }
+  const pages = [...bySubject].filter(([, entries]) => entries.length > 0);
+  const urls = new Map(
+    pages.flatMap(([{ file, title }, entries]) => {
+      const all = entries.flatMap(withMembers);
+      const [, ...anchors] = anchorsOf([title, ...all.map(headingOf)].map((each) => `# ${each}`).join('\n'));
+      return all.map((entry, i) => [entry, `${file}#${anchors[i]}`] as const);
+    }),
+  );
+  return new Map([
+    [API_INDEX, new PageWriter(api, urls, 'README.md').index(pages)],
+    ...pages.map(
+      ([{ file, title }, entries]) =>
+        [`${API_FOLDER}/${file}`, new PageWriter(api, urls, file).page(title, entries)] as const,
+    ),
+  ]);
+}
+
+const CATEGORIES = ['Functions', 'Objects', 'Options', 'Other types and constants'] as const;
+
+function categoryOf({ name, reflection, members }: Entry): (typeof CATEGORIES)[number] {
+  if (reflection.kindOf(ReflectionKind.Function)) return 'Functions';
+  if (name.endsWith('Options')) return 'Options';
+  const isObject =
+    reflection.kindOf(ReflectionKind.Class) || members.some((each) => each.reflection.signatures);
+  return isObject ? 'Objects' : 'Other types and constants';
+}
+
+function compareEntries(a: Entry, b: Entry): number {
+  const rank = (entry: Entry): number => CATEGORIES.indexOf(categoryOf(entry));
+  return rank(a) - rank(b) || a.name.localeCompare(b.name, 'en');
+}
+
+/** The keyword keeps the anchor of the type `GroupStatus` apart from that of the method `Group.status`. */
+function headingOf({ name, reflection }: Entry): string {
+  return `${keywordOf(reflection) ?? ''} ${name}`.trim();
+}
+
+const paragraphs = (...texts: string[]): string => texts.filter((text) => text !== '').join('\n\n');
+const code = (text: string): string => (text.includes('`') ? `\`\` ${text} \`\`` : `\`${text}\``);
+const codeBlock = (text: string): string => `${FENCE}\n${text}\n\`\`\``;
+const labelled = (label: string, items: readonly string[]): string =>
+  items.length === 0 ? '' : `${label}: ${items.join(', ')}`;
+
+/** Formats names with their descriptions as a list, without the names that have none. */
+function describedList(items: readonly (readonly [string, string])[]): string {
+  const lines = items
+    .filter(([, text]) => text !== '')
+    .map(([name, text]) => `- ${code(name)}: ${text.replaceAll(/\n(?=.)/g, '\n  ')}`);
+  return [...new Set(lines)].join('\n');
+}
+
+class PageWriter {
+  readonly #api: Api;
+  readonly #urls: ReadonlyMap<Entry, string>;
+  readonly #file: string;
+
+  constructor(api: Api, urls: ReadonlyMap<Entry, string>, file: string) {
+    this.#api = api;
+    this.#urls = urls;
+    this.#file = file;
+  }
+
+  index(pages: readonly (readonly [Subject, readonly Entry[]])[]): string {
+    const sections = pages.flatMap(([{ file, title }, entries]) => [
+      `## ${title}`,
+      `See [${file}](${file}).`,
+      this.#contents(
+        entries.filter((each) => each.exports.length > 0 && categoryOf(each) !== 'Other types and constants'),
+      ),
+    ]);
+    const introduction =
+      'These pages give the signature and the doc comment of each public function, method and option. The [guides](../README.md) teach by example.';
+    return `${paragraphs('# API reference', NOTICE, introduction, ...sections)}\n`;
+  }
+
+  page(title: string, entries: readonly Entry[]): string {
+    const introduction = 'This page is part of the [API reference](README.md).';
+    return `${paragraphs(`# ${title}`, NOTICE, introduction, this.#contents(entries), ...entries.map((each) => this.#section(each)))}\n`;
+  }
+
+  #contents(entries: readonly Entry[]): string {
+    return paragraphs(
+      ...CATEGORIES.map((category) =>
+        labelled(
+          `**${category}**`,
+          entries.filter((each) => categoryOf(each) === category).map((each) => this.#link(each)),
+        ),
+      ),
+    );
+  }
+
+  #section(entry: Entry): string {
+    const exports = entry.exports.map(
+      ({ entryPoint, name }) => code(entryPoint) + (name === entry.name ? '' : ` (as ${code(name)})`),
+    );
+    return paragraphs(
+      `## ${headingOf(entry)}`,
+      this.#body(entry),
+      labelled('Exported by', exports),
+      labelled('Members', categoryOf(entry) === 'Objects' ? this.#memberLinks(entry.members) : []),
+      labelled('Inherited members', this.#memberLinks(this.#api.inheritedBy(entry))),
+      ...entry.members.flatMap((member) => [`### ${headingOf(member)}`, this.#body(member)]),
+    );
+  }
+
+  #body(entry: Entry): string {
+    const { reflection } = entry;
+    const { signatures = [], type } = reflection;
+    const used = this.#api
+      .typesUsedBy(reflection)
+      .filter((each) => each !== entry && !each.members.includes(entry));
+    const types = used.map((each) => this.#link(each));
+    const variants =
+      type?.type === 'union'
+        ? type.types.map(
+            (each, i) => [formatType(each), this.#text(type.elementSummaries?.[i] ?? [])] as const,
+          )
+        : [];
+    const fields = partsOf(reflection).fields.map(
+      ({ name, reflection: field }) =>
+        [
+          name,
+          paragraphs(...[field, ...(field.signatures ?? [])].map((each) => this.#comment(each))),
+        ] as const,
+    );
+    const details = [
+      this.#comment(reflection),
+      ...signatures.flatMap((each) => [codeBlock(formatSignature(each)), this.#comment(each)]),
+      describedList([...variants, ...fields]),
+    ];
+    if (signatures.length > 0) return paragraphs(...details, labelled('Types', types));
+    const declaration = formatDeclaration(reflection);
+    if (keywordOf(reflection) === undefined)
+      return paragraphs(
+        code(declaration) + (types.length === 0 ? '' : ` (see ${types.join(', ')})`),
+        ...details,
+        labelled('Fields', this.#memberLinks(this.#api.inheritedBy(entry))),
+      );
+    return paragraphs(
+      declaration === headingOf(entry) ? '' : codeBlock(declaration),
+      ...details,
+      labelled('Types', types),
+    );
+  }
+
+  #comment(reflection: Reflection): string {
+    const parameters: [string, string][] = [];
+    reflection.traverse((child) => {
+      if (child.kindOf(ReflectionKind.Parameter | ReflectionKind.TypeParameter))
+        parameters.push([child.name, this.#comment(child)]);
+      return true;
+    });
+    const { summary = [], blockTags = [] } = reflection.comment ?? {};
+    const own = [this.#text(summary), describedList(parameters), ...blockTags.map((tag) => this.#tag(tag))];
+    if (!reflection.isDeclaration()) return paragraphs(...own);
+    // TypeDoc moves the comment of a getter, and the tags of a function type, to their signatures.
+    const { getSignature, type } = reflection;
+    const inner = type?.type === 'reflection' ? (type.declaration.signatures ?? []) : [getSignature];
+    return paragraphs(...new Set([...own, ...inner.map((each) => (each ? this.#comment(each) : ''))]));
+  }
+
+  #tag({ tag, name, content }: CommentTag): string {
+    const text = this.#text(content);
+    if (tag === '@example') return paragraphs('**Example**', text);
+    if (tag === '@param') return describedList([[name ?? '', text]]);
+    const label = tag.charAt(1).toUpperCase() + tag.slice(2).replace(/Value$/, '');
+    return `**${label}**${text.startsWith('```') ? '\n\n' : ' '}${text}`;
+  }
+
+  #text(parts: readonly CommentDisplayPart[]): string {
+    const texts = parts.map((part) => {
+      if (part.kind === 'code') return part.text.replace(/^```ts\b.*/, FENCE);
+      if (part.kind !== 'inline-tag') return part.text.replaceAll(/<(?=\w)/g, '&lt;');
+      const label = part.text.includes(' ') ? part.text : code(part.text);
+      if (typeof part.target === 'string') return `[${label}](${part.target})`;
+      const target =
+        (part.target instanceof Reflection ? this.#api.entryOf(part.target) : undefined) ??
+        [...this.#urls.keys()].find(({ name }) => name === part.text);
+      return target === undefined ? label : this.#link(target, label);
+    });
+    // Comments name pages by their path from the root.
+    return texts.join('').replaceAll('](docs/', '](../').trim();
+  }
+
+  #memberLinks(members: readonly Entry[]): string[] {
+    return members.map((each) => this.#link(each, code(each.reflection.name)));
+  }
+
+  #link(entry: Entry, label = code(entry.name)): string {
+    const url = this.#urls.get(entry) ?? '';
+    return `[${label}](${url.startsWith(this.#file) ? url.slice(this.#file.length) : url})`;
+  }
+}

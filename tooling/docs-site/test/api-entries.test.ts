@@ -1,0 +1,104 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { readApi } from '../src/api/entries.ts';
+import { findMissingComments } from '../src/api/missing-comments.ts';
+import { renderPages } from '../src/api/pages.ts';
+import { findStalePages, writePages } from '../src/api/stored-pages.ts';
+import { publicEntryPoints } from '../src/api/subjects.ts';
+
+const SOURCE_PATH = 'packages/raft/src/index.ts';
+const PAGE_PATH = 'docs/api/group.md';
+const SOURCE = `
+interface Base {
+  /** Closes the handle. */
+  close(): void;
+  /** @throws Error always. */
+  onlyThrows(): void;
+}
+interface Handle extends Base {
+  send(options?: {
+    /** The number of attempts. */
+    attempts?: number;
+    inline?: boolean;
+  }, ...rest: string[]): void;
+}
+interface Shared { inherited?: number }
+type OpenOptions = Partial<Shared> & { intersected?: string };
+const KINDS = {
+  /** The log store. */
+  store: 1,
+  mapped: 2,
+};
+export type Plugins = { [Kind in keyof typeof KINDS]?: string };
+/**
+ * Opens a handle until {@link Handle.close}. See [locks](docs/guides/locks.md#fencing).
+ * @param options the settings.
+ * @throws Error if it is open.
+ */
+export declare function open(options: OpenOptions): Handle;
+export function bare(): void {}
+function hidden(): void {}
+export {
+  /** @deprecated It is internal. */
+  hidden,
+};
+`;
+
+const root = mkdtempSync(join(tmpdir(), 'smalti-api-'));
+afterAll(() => rmSync(root, { recursive: true }));
+mkdirSync(dirname(join(root, SOURCE_PATH)), { recursive: true });
+writeFileSync(join(root, SOURCE_PATH), SOURCE);
+const api = await readApi(root, new Map([['@smalti/raft', SOURCE_PATH]]));
+const pages = renderPages(api);
+const page = pages.get(PAGE_PATH) ?? '';
+
+it.each([
+  [
+    'a method of an unexported type',
+    'send(options?: { attempts?: number; inline?: boolean }, ...rest: string[]): void',
+  ],
+  ['an inline option', '- `options.attempts`: The number of attempts.'],
+  ['an inherited method', 'Inherited members: [`close`](#baseclose)'],
+  ['an intersected option', 'Inherited members: [`inherited`](#sharedinherited)'],
+  ['a mapped option', '### Plugins.store\n\n`store?: string`\n\nThe log store.'],
+  ['links', 'until [`Handle.close`](#baseclose). See [locks](../guides/locks.md#fencing).'],
+  ['parameters and errors', '- `options`: the settings.\n\n**Throws** Error if it is open.'],
+])('a page shows %s', (_, text) => {
+  expect(page).toContain(text);
+});
+
+it('deprecated re-exports and internal entry points get no entries', () => {
+  expect(page).not.toContain('hidden');
+  const exports = { '.': { '@smalti/source': './a.ts' }, './internal': { '@smalti/source': './b.ts' } };
+  const entryPoints = publicEntryPoints([
+    { folder: 'packages/new', manifest: { name: '@smalti/new', exports } },
+  ]);
+  expect([...entryPoints]).toEqual([['@smalti/new', 'packages/new/a.ts']]);
+});
+
+it('functions, methods and options without a description are reported', () => {
+  expect(findMissingComments(api)).toEqual(
+    [
+      'Base.onlyThrows',
+      'Handle.send',
+      'Handle.send (options.inline)',
+      'OpenOptions (intersected)',
+      'Plugins.mapped',
+      'Shared.inherited',
+      'bare',
+    ].map((name) => `${SOURCE_PATH}: ${name}`),
+  );
+});
+
+it('a page is stale if it is missing, lacks an entry, or is left over', () => {
+  expect(findStalePages(root, pages)).toEqual(['docs/api/README.md', PAGE_PATH]);
+  writePages(
+    root,
+    new Map([...pages, [PAGE_PATH, page.replace('### Handle.send', '')], ['docs/api/old.md', '']]),
+  );
+  expect(findStalePages(root, pages)).toEqual([PAGE_PATH, 'docs/api/old.md']);
+  writePages(root, pages);
+  expect(findStalePages(root, pages)).toEqual([]);
+});

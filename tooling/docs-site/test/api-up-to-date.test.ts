@@ -1,0 +1,17 @@
+import { publishedPackages, readRepository, repositoryRoot } from '@smalti/repo-checks';
+import { expect, it } from 'vitest';
+import { readApi } from '../src/api/entries.ts';
+import { findMissingComments } from '../src/api/missing-comments.ts';
+import { renderPages } from '../src/api/pages.ts';
+import { findStalePages } from '../src/api/stored-pages.ts';
+import { publicEntryPoints } from '../src/api/subjects.ts';
+
+const api = await readApi(repositoryRoot, publicEntryPoints(publishedPackages(readRepository())));
+
+it("docs/api matches the output of 'pnpm generate'", () => {
+  expect(findStalePages(repositoryRoot, renderPages(api))).toEqual([]);
+});
+
+it('every public function, method and option has a doc comment', () => {
+  expect(findMissingComments(api)).toEqual([]);
+});
