@@ -39,6 +39,8 @@ export const MAX_VERSIONS = 64;
 export const MAX_REPORTED_PEERS = 1024;
 /** The longest backoff after all strategies have failed, in milliseconds. */
 export const MAX_PAUSE_MS = 30_000;
+/** The longest backoff after a strategy has met a full disk. Only a retry finds that space is free, and the quorum may need this node. */
+export const MAX_DISK_FULL_PAUSE_MS = 5_000;
 /**
  * A sync session that reports progress without storing any missing data may run for this multiple of the stall timeout. A checkpoint
  * install may go as long without reading a chunk.

@@ -5,12 +5,12 @@ import {
   type Index,
   invariant,
   type PeerId,
-  type SmaltiError,
+  SmaltiError,
   type Timer,
 } from '@smalti/core';
 import type { AnyStateSync, SyncStatus } from '../api/sync.ts';
 import type { SessionEnd } from '../engine/io.ts';
-import { MAX_PAUSE_MS } from './bounds.ts';
+import { MAX_DISK_FULL_PAUSE_MS, MAX_PAUSE_MS } from './bounds.ts';
 import type { HostContext } from './host-context.ts';
 import { HostedSession, type SessionEnding } from './hosted-session.ts';
 import type { EngineSession } from './port.ts';
@@ -50,6 +50,8 @@ export class CatchUp {
   #isAttemptDue = false;
   /** How often all strategies have failed since the last verified progress. */
   #failedRounds = 0;
+  /** True if a session of the current round has failed on a full disk. */
+  #wasDiskFull = false;
   /** How often this episode has left a strategy for one that the leader serves. */
   #fallbacks = 0;
   #backoffTimer: Timer | null = null;
@@ -169,6 +171,7 @@ export class CatchUp {
       Number(peers.peersServing(codecs.offer).length > 0);
     this.#strategyOrder = this.#strategies.toSorted((a, b) => isServed(b) - isServed(a));
     this.#nextStrategyIndex = 0;
+    this.#wasDiskFull = false;
     this.#isAttemptDue = this.#strategies.length > 0;
     if (this.#isAttemptDue) this.#host.wake();
   }
@@ -245,6 +248,7 @@ export class CatchUp {
     }
     this.#counters.failed += 1;
     const { failed } = ending;
+    this.#wasDiskFull ||= failed.cause instanceof SmaltiError && failed.cause.code === 'STORAGE_FULL';
     if (this.#nextStrategyIndex < this.#strategies.length) {
       this.#isAttemptDue = true;
       logger.warn(`${failed.message}: trying the next strategy`, { code: failed.code, ...failed.details });
@@ -259,7 +263,8 @@ export class CatchUp {
   }
 
   #onAllStrategiesFailed(failed: SmaltiError, strategy: string): void {
-    const pause = this.#backoffMs(this.#failedRounds);
+    const backoff = this.#backoffMs(this.#failedRounds);
+    const pause = this.#wasDiskFull ? Math.min(backoff, MAX_DISK_FULL_PAUSE_MS) : backoff;
     this.#failedRounds += 1;
     this.#failure = { code: failed.code, message: failed.message, strategy };
     this.#host.port.platform.logger.warn(

@@ -341,6 +341,20 @@ describe('when every strategy has failed', () => {
     expect(second.contexts).toHaveLength(first.contexts.length);
   });
 
+  it('the pause is at most 5 seconds while any of them meets a full disk', async () => {
+    let failed = new SmaltiError('STORAGE_FULL', 'no space is left');
+    const first = new ScriptedStrategy('first', { session: { poll: () => ({ failed }) } });
+    const world = new World([first, new ScriptedStrategy('second', { session: failing() })]);
+    world.open();
+    await world.run(60_000);
+    const tries = first.contexts.length;
+    failed = new SmaltiError('CANNOT_SYNC', 'nobody answers');
+    await world.run(5_000);
+    expect(first.contexts).toHaveLength(tries + 1);
+    await world.run(20_000);
+    expect(first.contexts).toHaveLength(tries + 1);
+  });
+
   it('the backoff resets after verified progress', async () => {
     let append = false;
     const sync: ScriptedStrategy = new ScriptedStrategy('replay', {

@@ -119,6 +119,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/election:MAX_INSTALL_PAUSE_MS',
   ],
   'paces or bounds a repair, and shows only in faults that outlast a run': [
+    'raft/bounds:MAX_DISK_FULL_PAUSE_MS',
     'raft/damage-repair',
     'raft/damage-watch',
     'raft/quarantine:MAX_TRANSFERS',

@@ -52,7 +52,7 @@ export type ChangeRefusalReason =
   | 'transferring'
   /** The change would remove the leader's vote, so the leader transfers leadership first. */
   | 'leader-leaves'
-  /** A new voter is still too far behind. */
+  /** A new voter, or one that the new quorum needs, is still too far behind. */
   | 'not-caught-up'
   /** The change would remove the leader's vote, and no other voter is ready to lead. Wait until one has caught up. */
   | 'no-successor'

@@ -135,11 +135,13 @@ function refuseIfQuorumStalls(core: Core, target: Configuration): ChangeRefusal 
   const hasStopped = (key: MemberKey): boolean => {
     const progress = core.peers.get(key);
     if (progress === undefined || progress.match >= core.commit) return false;
+    // A rising match index proves nothing in these cases: a catch-up holds new entries back, and a new leader also learns of old ones.
+    if (progress.mode === 'catch-up' || progress.match < core.termStart) return true;
     return core.now >= progress.matchedAt + core.options.electionMinMs;
   };
   if (hasQuorum(target, (key) => isResponsive(core, key) && !hasStopped(key))) return null;
   const ids = target.voters.filter((member) => hasStopped(keyOf(member))).map(({ id }) => id);
-  const text = `the quorum would need ${ids.join(', ')}, whose log is behind and is not growing: check the disk, or wait for the catch-up`;
+  const text = `the quorum would need ${ids.join(', ')}, whose log is behind and is not taking new entries: check the disk, or wait for the catch-up`;
   return { reason: 'not-caught-up', text };
 }
 

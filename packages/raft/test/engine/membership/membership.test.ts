@@ -63,6 +63,18 @@ it('a removal waits for a voter that answers heartbeats, but stores nothing and 
   expect(removeHealthy()).toBeTypeOf('number');
 });
 
+it('a new leader delays a removal for a voter that has stored none of its entries', () => {
+  const cluster = new Cluster();
+  cluster.deliveryDelays = (_, to, { type }) => (to === 'c' && type !== 'heartbeat' ? [] : [1]);
+  cluster.elect('a');
+  cluster.run(20);
+  const removeHealthy = () => cluster.change('a', [{ type: 'remove', node: 'b' }]);
+  expect(removeHealthy()).toMatchObject({ reason: 'not-caught-up', text: expect.stringContaining('need c') });
+  cluster.deliveryDelays = () => [1];
+  cluster.run(2 * TIMING.electionMinMs);
+  expect(removeHealthy()).toBeTypeOf('number');
+});
+
 describe('a leader that dies when only one node has the entry that ends a change', () => {
   /** Node d replaces c in the group a, b, c. The configuration entry reaches only c, and then a crashes. */
   function interrupted(): Cluster {

@@ -72,6 +72,22 @@ describe('the catch-up gate, at a leader', () => {
     expect(effects).toMatchObject([{ type: 'read-log', first: 2, last: 6 }]);
   });
 
+  it('delays a removal whose quorum needs the follower until its session has ended', () => {
+    const harness = leads(7);
+    harness.receive('b', { ...refusal(3, 6, at(1, 1)), match: 1 as Index });
+    harness.step({ type: 'propose', drafts: [command('x')] });
+    harness.completeAllWrites();
+    harness.receive('c', ack(3, 8));
+    const removeHealthy = () =>
+      harness
+        .step({ type: 'change', changes: [{ type: 'remove', node: 'c' }], force: false })
+        .find((effect) => effect.type === 'change-answer')?.answer;
+    harness.receive('b', { ...ack(3, 7), session: 1 } as Message);
+    expect(removeHealthy()).toMatchObject({ reason: 'not-caught-up' });
+    harness.receive('b', ack(3, 7));
+    expect(removeHealthy()).toBe(9);
+  });
+
   it('streams what comes after the position meanwhile, within its bound, and waits for the session', () => {
     const harness = leads(7);
     harness.receive('b', { ...refusal(3, 6, at(1, 1)), match: 1 as Index });
