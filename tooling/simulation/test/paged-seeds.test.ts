@@ -8,7 +8,7 @@ import { Totals } from '../src/run/totals.ts';
 import { CONVERSION_POINTS, PAGING_POINTS } from '../src/world/crash-points.ts';
 
 /** These seeds are cheap, and together they reach all the `SITUATIONS`. */
-const DEFAULT_SEEDS = [21, 205, 209, 266];
+const DEFAULT_SEEDS = [21, 205, 209, 266, 294];
 
 const SITUATIONS = [
   'paging switched',
@@ -17,6 +17,7 @@ const SITUATIONS = [
   'private checkpoint',
   'rotten chunk of a view',
   'failed read of a view',
+  'failed read of the initial state',
   'local repair',
   'all nodes damaged',
   'oldestVersion raised',

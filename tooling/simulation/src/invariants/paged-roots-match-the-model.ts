@@ -3,7 +3,7 @@ import { type CheckpointFormat, StateSection, TreeBuilder } from '@smalti/core/c
 import { nodeHasher } from '@smalti/platform-node';
 import type { CheckerFactory } from '../observe/checker.ts';
 import type { AppliedAt, KvCommand } from '../world/kv-machine.ts';
-import { PAGED_KV } from '../world/paged-machine.ts';
+import { createPagedKvState, PAGED_KV } from '../world/paged-machine.ts';
 
 /**
  * In a run with paging, the machine's section of an agreed checkpoint is what a full cut of an unpaged machine gives after the same
@@ -12,10 +12,11 @@ import { PAGED_KV } from '../world/paged-machine.ts';
 export const pagedRootsMatchTheModel: CheckerFactory = (oracle) => {
   const name = 'a paged checkpoint equals a full cut of the model';
   const commands: (readonly [AppliedAt, KvCommand])[] = [];
-  const model = PAGED_KV();
+  let model: ReturnType<typeof PAGED_KV> | undefined;
   let modelCount = 0;
   let checkedIndex = 0;
   const topAt = (index: number, format: CheckpointFormat) => {
+    model ??= createPagedKvState(oracle.initialRecords);
     for (let next = commands[modelCount]; next !== undefined && next[0].index <= index; ) {
       const [{ version, ...at }, command] = next;
       model.apply(PAGED_KV.command('change', command), { at, version } as ApplyContext);

@@ -191,4 +191,5 @@ export const LIMITS: Limits = {
   // Listed last, so that the values sampled for the other limits are unaffected.
   'snapshot-sync/peer-leases': [{ name: 'MAX_REMEMBERED', values: [1, 2] }],
   'raft/limited-warnings': [{ name: 'MAX_KEYS', values: [1, 16] }],
+  'core/initial-view': [{ name: 'MAX_COPY_BYTES', values: [0] }],
 };

@@ -83,6 +83,8 @@ export class Oracle {
   bounds: Bounds = DEFAULT_BOUNDS;
   /** True if the run's state machine is the one that can be paged. */
   hasPaging = false;
+  /** The number of records with which the state machines of such a run are created. */
+  initialRecords = 0;
   readonly #now: () => number;
   readonly #addToTimeline: (what: string) => void;
   readonly #hooks: Hooks;
@@ -237,7 +239,7 @@ export class Oracle {
     this.checkpoints.dropped(node, anchor);
   }
 
-  /** @param isInitial true if a paged node has installed the empty view. */
+  /** @param isInitial true if a paged node has installed the view of the initial state. */
   restored(node: string, values: Iterable<[string, string]>, trail: HistoryDigest, isInitial = false): void {
     this.checkpoints.restored(node);
     this.skips.restored(node);

@@ -97,7 +97,23 @@ export function drawPaged(seed: string, lengthMs = 15_000): Plan {
   const workloads = [...new Set([...plan.workloads, 'weak reads', 'refusals'])].filter(
     (name) => !UNFIT_WORKLOADS.has(name) && name !== 'quiet group' && !(isSole && name === 'members'),
   );
-  return drawFormat({ settings: { ...settings, ...upgrades }, workloads, faults, lengthMs });
+  return drawFormat({
+    settings: drawInitialState({ ...settings, ...upgrades }),
+    workloads,
+    faults,
+    lengthMs,
+  });
+}
+
+/** Gives some runs an initial state that counts as too large to copy, so that its reads can fail. */
+function drawInitialState(settings: Settings): Settings {
+  const { seed, paging, limits } = settings;
+  if (paging === undefined || !new SimRandom(`initial state ${seed}`).chance(1 / 8)) return settings;
+  return {
+    ...settings,
+    paging: { ...paging, initialRecords: 40 },
+    limits: { ...limits, 'core/initial-view:MAX_COPY_BYTES': 0 },
+  };
 }
 
 /** Keeps a plan in checkpoint format 1, moves it to format 2, or adds a rolling upgrade from one to the other. */

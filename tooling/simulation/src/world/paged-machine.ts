@@ -103,6 +103,9 @@ export const PAGED_KV = defineMachine({
       state.notes.clear();
       return reject('unwanted', `command ${command.id} is not wanted`);
     },
+    fill: ({ records }, count: number) => {
+      for (let number = 0; number < count; number++) records.set(recordKey(number), 'initial');
+    },
     flip: ({ history }, bits: number) =>
       history.update('trail', ({ last, sum } = EMPTY_HISTORY) => ({ last, sum: (sum ^ bits) >>> 0 })),
   },
@@ -116,14 +119,26 @@ export const PAGED_KV = defineMachine({
   },
 });
 
+/** The context of a change that is not in the log. */
+const UNLOGGED_CONTEXT = { at: { index: 0, term: 0 }, version: 1 } as ApplyContext;
+
+/** Creates an instance of {@link PAGED_KV} in its initial state. */
+export function createPagedKvState(initialRecords: number): ReturnType<typeof PAGED_KV> {
+  const machine = PAGED_KV();
+  if (initialRecords > 0) machine.apply(PAGED_KV.command('fill', initialRecords), UNLOGGED_CONTEXT);
+  return machine;
+}
+
 /** Connects a {@link PagedKv} to the simulator. */
 export interface PagedHooks {
   /** If true, snapshots hide that they are paged, so the runtime reads all their items once in each period. */
   readonly hasFullPasses: boolean;
   /** Returns true if the machine must decline the next view, and load its items with `append`. */
   declinesView(): boolean;
-  /** The number of chunks that this process has failed to read. */
+  /** The number of this process's failed reads, of chunks or of the initial state. */
   readonly failedReads: number;
+  /** Called before each read of the initial state. It throws if that read must fail. */
+  beforeInitialRead(): void;
   /** Runs `work` without touching the disk, so that observing the state neither meets nor hides a fault. */
   inspect<T>(work: () => T): T;
   /** Called before the first command of an atomic batch. */
@@ -141,6 +156,7 @@ export const UNPAGED_HOOKS: PagedHooks = {
   hasFullPasses: false,
   declinesView: () => false,
   failedReads: 0,
+  beforeInitialRead: () => {},
   inspect: (work) => work(),
   applying: () => {},
   opened: () => {},
@@ -163,7 +179,7 @@ export class PagedKv implements SnapshotStateMachine<KvCommand, string, KvResult
   readonly queries = KV_CODECS.queries;
   readonly version: number;
   readonly oldestVersion: number;
-  readonly #inner = PAGED_KV();
+  readonly #inner: ReturnType<typeof PAGED_KV>;
   readonly #listeners: Omit<MachineListeners, 'fails'>;
   readonly #poisonHandling: PoisonHandling | null;
   readonly #hooks: PagedHooks;
@@ -184,8 +200,10 @@ export class PagedKv implements SnapshotStateMachine<KvCommand, string, KvResult
     poisonHandling: PoisonHandling | null,
     version: number,
     hooks: PagedHooks,
+    initialRecords: number,
     oldestVersion = 1,
   ) {
+    this.#inner = createPagedKvState(initialRecords);
     this.#listeners = listeners;
     this.#poisonHandling = poisonHandling;
     this.version = version;
@@ -239,7 +257,15 @@ export class PagedKv implements SnapshotStateMachine<KvCommand, string, KvResult
   createSnapshot(version: number): Snapshot {
     this.#checkNoFailedRead('createSnapshot');
     const snapshot = this.#inner.createSnapshot(version);
-    if (!this.#isPaged) return snapshot;
+    if (!this.#isPaged) {
+      // On a paged node, only the snapshot of the initial state precedes the first view.
+      const items = snapshot.items.bind(snapshot);
+      snapshot.items = (from, to) => {
+        this.#hooks.beforeInitialRead();
+        return items(from, to);
+      };
+      return snapshot;
+    }
     return new ObservedCapture(snapshot, !this.#hooks.hasFullPasses, (view, isPrivate) => {
       if (this.#openedSnapshot !== null)
         this.#hooks.misused('stored is called between openSnapshot and its install');
@@ -279,8 +305,7 @@ export class PagedKv implements SnapshotStateMachine<KvCommand, string, KvResult
 
   /** Flips bits of the state that no client sees, so that this replica diverges from the others. */
   flipHiddenBits(bits: number): void {
-    const context = { at: { index: 0, term: 0 }, version: 1 } as ApplyContext;
-    this.#hooks.inspect(() => this.#inner.apply(PAGED_KV.command('flip', bits), context));
+    this.#hooks.inspect(() => this.#inner.apply(PAGED_KV.command('flip', bits), UNLOGGED_CONTEXT));
   }
 
   #readAll() {

@@ -20,6 +20,12 @@ const SLOW_PUTS = 3;
 const SLOW_PUT_MS = 2_000;
 /** A view's read fails after this many failed reads of the disk in a row. */
 const READ_ATTEMPTS = 2;
+/** This share of the reads of the initial state fails, until a process has had the maximum of failed reads. */
+const INITIAL_FAILURE_SHARE = 1 / 100;
+const MAX_INITIAL_FAILURES = 2;
+const INITIAL_READ_ERROR = 'the file of the initial state is unreadable';
+/** The view of an initial state that has items reports this root. */
+const INITIAL_ROOT = '0'.repeat(64);
 
 /** Observes one process of a node that runs with `paging`, and injects the faults that must hit one of its reads. */
 export class PagedProcess implements PagedHooks {
@@ -28,7 +34,7 @@ export class PagedProcess implements PagedHooks {
   /** The store that the node uses. */
   readonly store: SnapshotStore;
   failedReads = 0;
-  /** The root of the view that the machine received last. */
+  /** The root of the view that the machine received last, or null for the initial state. */
   root: ChunkName | null = null;
   /** Called once, just before a view next reads a chunk that the store has. */
   beforeRead: ((chunk: ChunkName) => void) | null = null;
@@ -106,6 +112,16 @@ export class PagedProcess implements PagedHooks {
     };
   }
 
+  beforeInitialRead(): void {
+    if (this.#isInspecting || this.#member.condition !== 'up' || this.failedReads >= MAX_INITIAL_FAILURES)
+      return;
+    if (!this.#random.chance(INITIAL_FAILURE_SHARE)) return;
+    this.failedReads += 1;
+    this.#world.count('failed read of the initial state');
+    this.#world.note(`${this.#member.id} fails to read its initial state`);
+    throw new Error(INITIAL_READ_ERROR);
+  }
+
   declinesView(): boolean {
     const declines = this.#random.chance(DECLINED_SHARE);
     if (declines) this.#world.count('view declined');
@@ -156,7 +172,7 @@ export class PagedProcess implements PagedHooks {
   }
 
   opened({ root }: CheckpointView): void {
-    this.root = root;
+    this.root = root === INITIAL_ROOT ? null : root;
     if (this.#member.condition === 'up') this.#reachCrashPoint('after a view is opened for an install');
   }
 
@@ -196,9 +212,11 @@ export class PagedProcess implements PagedHooks {
       this.#world.starting -= 1;
       this.beforeRepair = null;
     });
-    const isInjected = [...this.#failedChunks, ...oracle.checkpoints.corruptChunksOf(id)].some((chunk) =>
-      message.includes(chunk),
-    );
+    const isInjected = [
+      INITIAL_READ_ERROR,
+      ...this.#failedChunks,
+      ...oracle.checkpoints.corruptChunksOf(id),
+    ].some((cause) => message.includes(cause));
     if (!isInjected && !oracle.checkpoints.corruptNodes.has(id) && !oracle.mirror(id).damaged)
       this.#violate('a view keeps its chunks', `has a sound disk, but reports: ${message}`);
   }

@@ -118,6 +118,7 @@ export class ProgramSelector {
   readonly #maxPoisonIds: Map<string, number>;
   readonly #quirks: MachineQuirks | undefined;
   readonly #hasPaging: boolean;
+  readonly #initialRecords: number;
   readonly #note: (what: string) => void;
   readonly #startedNodes = new Set<string>();
   readonly #downgradedNodes = new Set<string>();
@@ -134,6 +135,7 @@ export class ProgramSelector {
     this.#upgrades = upgrades;
     this.#quirks = habits;
     this.#hasPaging = paging !== undefined;
+    this.#initialRecords = paging?.initialRecords ?? 0;
     this.#maxPoisonIds = new Map(poison?.nodes.map((id) => [id, 0]));
     this.#note = report;
   }
@@ -166,7 +168,7 @@ export class ProgramSelector {
   /** Creates the newest state machine, for an unpaged process that the invariants do not observe. */
   createUnobserved(restored: RestoreListener): KvMachine | PagedKv {
     const listeners = { applied: () => {}, restored };
-    if (this.#hasPaging) return new PagedKv(listeners, null, 2, UNPAGED_HOOKS);
+    if (this.#hasPaging) return new PagedKv(listeners, null, 2, UNPAGED_HOOKS, this.#initialRecords);
     return new CountingKv(listeners, null, { atOnce: false, inForce: () => {} });
   }
 
@@ -185,7 +187,14 @@ export class ProgramSelector {
     if (this.#hasPaging) {
       const version = this.#upgrades !== undefined && isNew ? 2 : 1;
       const oldestVersion = this.#newVersionOnlyNodes.has(id) ? storedVersion : 1;
-      return new PagedKv({ applied, restored }, onPoison, version, paged ?? UNPAGED_HOOKS, oldestVersion);
+      return new PagedKv(
+        { applied, restored },
+        onPoison,
+        version,
+        paged ?? UNPAGED_HOOKS,
+        this.#initialRecords,
+        oldestVersion,
+      );
     }
     // Every third node reads its whole state for each checkpoint. This compares the other nodes' incrementally computed root hashes with
     // hashes that are computed from scratch.

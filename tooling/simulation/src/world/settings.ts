@@ -89,6 +89,8 @@ export interface PagingSettings {
   readonly share: number;
   readonly cacheBytes: readonly number[];
   readonly overlayBytes: readonly number[];
+  /** The number of records with which each state machine is created. Default: 0. */
+  readonly initialRecords?: number;
 }
 
 /** The settings of a run whose nodes are upgraded from `CheckpointSettings.format` to checkpoint format 2. */

@@ -133,6 +133,7 @@ export class World {
     });
     this.oracle.bounds = boundsOf(settings);
     this.oracle.hasPaging = settings.paging !== undefined;
+    this.oracle.initialRecords = settings.paging?.initialRecords ?? 0;
     const { control, bulk } = this.oracle.bounds.queueBytes;
     const limits = { controlQueueBytes: control, bulkQueueBytes: bulk };
     const medium = addressedMedium(

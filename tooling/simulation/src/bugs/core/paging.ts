@@ -79,6 +79,14 @@ export const PAGING_BUGS: readonly Bug[] = [
       seed: 12,
       marks: { 'damage-flag': 'null' },
     },
+    'caught-initial-read-error': {
+      what: 'A failed read of a large initial state is no damage, so a handler that catches it loses its write',
+      seed: 294,
+      symptom: /^answers are honest:|^an unverified state is never used:/,
+      file: 'packages/core/src/host/paging/checkpoint-views.ts',
+      find: 'checkHeap, (error) => this.report(error))',
+      replace: 'checkHeap, () => {})',
+    },
   }),
   ...bugsFor(
     'tooling/integration-tests/test/paging/large-command.test.ts',
@@ -109,7 +117,7 @@ export const PAGING_BUGS: readonly Bug[] = [
   ...pagedSeedBugs(/^agreed checkpoints are complete:/, {
     'read-error-loses-chunk': {
       what: 'The store forgets a chunk after an I/O error',
-      seed: 11,
+      seed: 12,
       marks: { 'read-error-is-no-damage': 'true' },
     },
   }),
