@@ -39,6 +39,8 @@ export interface Api {
   typesUsedBy(reflection: Reflection): Entry[];
   /** Returns the members that a type or property takes from other types, by inheritance, intersection or mapping. */
   inheritedBy(entry: Entry): Entry[];
+  /** Returns the fields of a property's mapped type. A field that no type declares has only its name. */
+  fieldsOf(entry: Entry): (Entry | string)[];
 }
 
 const COMPILER_OPTIONS: ts.CompilerOptions = {
@@ -96,7 +98,11 @@ function findExports(
     for (const exported of checker.getExportsOfModule(module)) {
       const isAlias = (exported.flags & ts.SymbolFlags.Alias) !== 0;
       if (isAlias && exported.declarations?.some(ts.getJSDocDeprecatedTag)) continue;
-      const symbol = isAlias ? checker.getAliasedSymbol(exported) : exported;
+      const target = isAlias ? checker.getAliasedSymbol(exported) : exported;
+      // A wrapper that loads a function lazily has that function's name and type, and shares its entry.
+      const wrapped =
+        target.flags & ts.SymbolFlags.Variable ? checker.getTypeOfSymbol(target).getSymbol() : undefined;
+      const symbol = wrapped?.name === target.name ? wrapped : target;
       const isValue =
         checker.getTypeOfSymbol(module).getProperty(exported.name) !== undefined &&
         !exported.declarations?.some(ts.isTypeOnlyExportDeclaration);
@@ -150,6 +156,10 @@ class ConvertedApi implements Api {
 
   inheritedBy({ reflection, members }: Entry): Entry[] {
     return this.#entriesOf(this.#propertiesOf(reflection)).filter((each) => !members.includes(each));
+  }
+
+  fieldsOf({ reflection }: Entry): (Entry | string)[] {
+    return this.#propertiesOf(reflection).map((each) => this.#entriesOf([each])[0] ?? each.name);
   }
 
   /** Returns all properties of a type, or those of a property's mapped type, such as `Partial<Timing>`. */

@@ -154,7 +154,7 @@ class PageWriter {
       return paragraphs(
         code(declaration) + (types.length === 0 ? '' : ` (see ${types.join(', ')})`),
         ...details,
-        labelled('Fields', this.#memberLinks(this.#api.inheritedBy(entry))),
+        labelled('Fields', this.#memberLinks(this.#api.fieldsOf(entry))),
       );
     return paragraphs(
       declaration === headingOf(entry) ? '' : codeBlock(declaration),
@@ -202,8 +202,10 @@ class PageWriter {
     return texts.join('').replaceAll('](docs/', '](../').trim();
   }
 
-  #memberLinks(members: readonly Entry[]): string[] {
-    return members.map((each) => this.#link(each, code(each.reflection.name)));
+  #memberLinks(members: readonly (Entry | string)[]): string[] {
+    return members.map((each) =>
+      typeof each === 'string' ? code(each) : this.#link(each, code(each.reflection.name)),
+    );
   }
 
   #link(entry: Entry, label = code(entry.name)): string {

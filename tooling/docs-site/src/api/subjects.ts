@@ -79,7 +79,7 @@ export const SUBJECTS: readonly Subject[] = [
     'collections/rate-limits/',
   ),
   subject('jobs', 'Jobs, batches and schedules', 'collections/jobs/', 'keyspace/types/jobs/'),
-  subject('client', 'Clients', 'client/', 'smalti/connect-'),
+  subject('client', 'Clients', 'client/'),
   subject('adapters', 'Adapters', 'adapters/'),
   subject('testing', 'Test clusters', 'smalti/testing/'),
   subject('services', 'Services and defined machines', 'machine/', 'smalti/service-', 'smalti/machine-'),
