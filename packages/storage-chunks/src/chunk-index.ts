@@ -59,6 +59,16 @@ export class ChunkIndex {
     return this.#table.find(name);
   }
 
+  /** Finds the name whose bytes start at `offset`. */
+  findAt(bytes: Uint8Array, offset: number): Row | null {
+    return this.#table.findAt(bytes, offset);
+  }
+
+  /** Prepares the index for `factor` times as many chunks as it has. */
+  expectGrowth(factor: number): void {
+    this.#table.reserve(factor * this.#table.rows);
+  }
+
   get(name: ChunkName): ChunkLocation | null {
     const row = this.find(name);
     const pack = row === null ? null : this.packOf(row);
@@ -166,12 +176,6 @@ export class ChunkIndex {
   /** Returns true if the chunk's subtree was found complete in `generation` or later. */
   isComplete(name: ChunkName, generation: number): boolean {
     const row = this.find(name);
-    return row !== null && this.completeIn(row) >= generation;
-  }
-
-  /** Answers as {@link isComplete} does, for the name whose bytes start at `offset`. */
-  isCompleteAt(bytes: Uint8Array, offset: number, generation: number): boolean {
-    const row = this.#table.findAt(bytes, offset);
     return row !== null && this.completeIn(row) >= generation;
   }
 

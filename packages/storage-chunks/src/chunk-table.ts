@@ -115,15 +115,25 @@ export class ChunkTable {
     const shard = shardOf(this.#readWord(row, 0));
     const size = (this.#shardSizes[shard] as number) + 1;
     this.#shardSizes[shard] = size;
-    let slots = this.#shards[shard] as Uint32Array;
-    if (3 * size > 2 * slots.length) {
-      const old = slots;
-      slots = new Uint32Array(Math.max(INITIAL_SLOTS, 2 * old.length));
-      this.#shards[shard] = slots;
-      for (const held of old) if (held > 0) this.#insertRow(slots, held - 1);
-    }
-    this.#insertRow(slots, row);
+    this.#insertRow(this.#growShard(shard, size), row);
     return row;
+  }
+
+  /** Sizes the shards for `count` names in all. That saves rehashing and collisions, which cost a CPU cache miss for each row. */
+  reserve(count: number): void {
+    for (const shard of this.#shards.keys()) this.#growShard(shard, count >>> SHARD_BITS);
+  }
+
+  /** Returns the slots of a shard, after enlarging them if `size` names would fill more than two thirds. */
+  #growShard(shard: number, size: number): Uint32Array {
+    const old = this.#shards[shard] as Uint32Array;
+    if (3 * size <= 2 * old.length) return old;
+    let length = INITIAL_SLOTS;
+    while (3 * size > 2 * length) length *= 2;
+    const slots = new Uint32Array(length);
+    this.#shards[shard] = slots;
+    for (const held of old) if (held > 0) this.#insertRow(slots, held - 1);
+    return slots;
   }
 
   /** Removes a row that is in use. Its columns keep their values until the row is reused. */

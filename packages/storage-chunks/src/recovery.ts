@@ -29,6 +29,12 @@ const SCAN_WINDOW_BYTES = 64 * 1024;
 /** After an I/O error, a range is read in blocks of this size, so that a bad sector costs at most its own batch. */
 const BLOCK_BYTES = 4096;
 
+/** The maximum number of batch headers that are read at once. */
+const MAX_HEAD_READS = 64;
+
+/** The number of chunks in the store is estimated from this share of its packs. */
+const SAMPLED_PACKS_SHARE = 1 / 8;
+
 /** The pauses before a manifest is read again after an I/O error, in milliseconds. Only a start reads manifests. */
 const MANIFEST_PAUSES_MS = [100, 400, 1_500];
 
@@ -36,6 +42,12 @@ const MANIFEST_PAUSES_MS = [100, 400, 1_500];
 interface NewestBatch {
   sequence: number;
   chunks: readonly NamedChunk[];
+}
+
+/** A valid batch header and its offset in the pack. */
+interface FoundHead {
+  readonly head: BatchHead;
+  readonly at: number;
 }
 
 /** The manifests of a directory. */
@@ -57,7 +69,9 @@ export function* recover(env: Environment, index: ChunkIndex, files: PackFiles):
   const { indexFiles } = files;
   // The last pack is always scanned, because a crash may have torn its newest batch.
   indexFiles.adopt(names, env.options.verifyAtOpen ? [] : numbers.slice(0, -1));
-  for (const number of numbers) {
+  const sampledPacks = Math.ceil(SAMPLED_PACKS_SHARE * numbers.length);
+  for (const [i, number] of numbers.entries()) {
+    if (i === sampledPacks) index.expectGrowth(numbers.length / sampledPacks);
     const pack = yield* openPack(env, number);
     files.adopt(pack);
     const { intact, hasUnlisted } = yield* readPack(env, index, pack, yield* indexFiles.read(pack), newest);
@@ -112,12 +126,12 @@ function* readPack(
 ): Steps<{ readonly intact: readonly ListedBatch[]; readonly hasUnlisted: boolean }> {
   const length = pack.allocated;
   const intact: ListedBatch[] = [];
+  const heads = yield* readHeads(env, pack, [...listed.keys()]);
   let hasUnlisted = false;
   try {
     while (pack.end < length) {
       const from = pack.end;
-      const expected = listed.has(from) ? yield* findHead(env, pack, from, from + HEAD_BYTES) : null;
-      const found = expected ?? (yield* findHead(env, pack, from, length));
+      const found = heads.get(from) ?? (yield* findHead(env, pack, from, length));
       if (found === null) break;
       const { head, at } = found;
       const bodyBytes = Math.min(head.bodyBytes, length - at - HEAD_BYTES);
@@ -181,13 +195,26 @@ function isSameHead(a: BatchHead, b: BatchHead): boolean {
   return a.sequence === b.sequence && a.bodyBytes === b.bodyBytes && a.bodyCrc === b.bodyCrc;
 }
 
+/** Reads the batch headers at `offsets` concurrently. An invalid or unreadable header is left out, so that the scan handles it. */
+function* readHeads(env: Environment, pack: Pack, offsets: readonly number[]): Steps<Map<number, FoundHead>> {
+  const heads = new Map<number, FoundHead>();
+  for (let from = 0; from < offsets.length; from += MAX_HEAD_READS) {
+    const some = offsets.slice(from, from + MAX_HEAD_READS);
+    let pending = some.length;
+    yield (resume) => {
+      for (const at of some)
+        pack.file.readAt(at, HEAD_BYTES, (error, bytes) => {
+          const head = error === null ? decodeHead(bytes, pack.number, env.hasher) : null;
+          if (head !== null) heads.set(at, { head, at });
+          if (--pending === 0) resume(null, undefined);
+        });
+    };
+  }
+  return heads;
+}
+
 /** Finds the next valid batch header at or after `from`. Valid batches may follow a damaged one. */
-function* findHead(
-  env: Environment,
-  pack: Pack,
-  from: number,
-  length: number,
-): Steps<{ readonly head: BatchHead; readonly at: number } | null> {
+function* findHead(env: Environment, pack: Pack, from: number, length: number): Steps<FoundHead | null> {
   for (let window = from; window < length; window += SCAN_WINDOW_BYTES) {
     const bytes = yield* salvageRead(pack, window, Math.min(SCAN_WINDOW_BYTES, length - window));
     for (let at = 0; at < bytes.length; at += SECTOR_BYTES) {

@@ -52,6 +52,7 @@ export function* markTree(
   const rows = new RowList();
   const lostParents: ChunkName[] = [];
   let incomplete: IncompleteTree | null = null;
+  let checkedInPlace = 0;
   function* read(names: readonly ChunkName[]): Steps<(Uint8Array | null)[]> {
     const answers = yield* files.read(names);
     const chunk = names[answers.indexOf(null)];
@@ -59,13 +60,18 @@ export function* markTree(
       incomplete ??= { chunk, why: index.has(chunk) ? 'cannot be read' : 'is damaged', rows, lostParents };
     return answers;
   }
+  /** Most chunks are readable leaves. They are checked within their parent's bytes, so that no string or object is made for one. */
+  function checkInPlace(bytes: Uint8Array, offset: number, isChildless: boolean): boolean {
+    const row = index.findAt(bytes, offset);
+    if (row === null) return false;
+    if (index.completeIn(row) >= generation) return true;
+    if (!isChildless || index.isUnreadable(row)) return false;
+    rows.push(row);
+    checkedInPlace += 1;
+    return true;
+  }
   try {
-    const search = reach(
-      root,
-      env.hasher,
-      (name) => index.isComplete(name, generation),
-      (bytes, offset) => index.isCompleteAt(bytes, offset, generation),
-    );
+    const search = reach(root, env.hasher, (name) => index.isComplete(name, generation), checkInPlace);
     for (let step = search.next(); step.done !== true; ) {
       if ('names' in step.value) {
         const unreadable: ChunkName[] = [];
@@ -76,7 +82,8 @@ export function* markTree(
           if (row !== null && index.isUnreadable(row)) unreadable.push(chunk);
         }
         if (unreadable.length > 0) yield* read(unreadable);
-        if (timeSlice.did(step.value.names.length)) yield* rest(timeSlice.elapsedMs);
+        if (timeSlice.did(step.value.names.length + checkedInPlace)) yield* rest(timeSlice.elapsedMs);
+        checkedInPlace = 0;
         step = search.next();
       } else {
         const { get } = step.value;
@@ -102,10 +109,12 @@ export function* markTree(
     };
   }
   if (incomplete !== null) return incomplete;
+  // Reading the clock costs more than flagging a row.
+  const rowsPerReading = Math.ceil(MAX_CHUNKS_PER_TURN / 100);
   // Flag children before their parents, because a concurrent walk skips the subtree of a flagged chunk.
   for (let at = rows.length - 1; at >= 0; at--) {
     const row = rows.get(at);
-    if (timeSlice.did(1)) yield* rest(timeSlice.elapsedMs);
+    if (at % rowsPerReading === 0 && timeSlice.did(rowsPerReading)) yield* rest(timeSlice.elapsedMs);
     if (index.packOf(row) === null) return { chunk: index.nameOf(row), why: 'is damaged', rows, lostParents };
     index.setComplete(row, generation);
   }

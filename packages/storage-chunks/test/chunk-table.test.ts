@@ -1,7 +1,7 @@
 import { type ChunkName, fromHex } from '@smalti/core';
 import { toChunkName } from '@smalti/core/checkpoint';
 import fc from 'fast-check';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ChunkTable, type Row } from '../src/chunk-table.ts';
 
 const digits = (length: number, of: string) =>
@@ -86,6 +86,23 @@ describe('a table of chunks', () => {
     for (let i = 0; i < 100; i++) table.remove(table.add(named(1)));
     expect(made).not.toHaveBeenCalled();
     made.mockRestore();
+  });
+
+  it('keeps its names when it reserves slots, and then enlarges no shard', () => {
+    const table = new ChunkTable(1);
+    const names = Array.from({ length: 8_192 }, (_, i) => named(i));
+    for (const name of names.slice(0, 1_024)) table.add(name);
+    table.reserve(names.length);
+    let arrays = 0;
+    class CountedArray extends Uint32Array {
+      readonly number = ++arrays;
+    }
+    vi.stubGlobal('Uint32Array', CountedArray);
+    onTestFinished(() => void vi.unstubAllGlobals());
+    for (const name of names.slice(1_024)) table.add(name);
+    const slabs = (names.length - 1_024) / 512;
+    expect(arrays).toBe(slabs);
+    expect(names.map((name) => table.find(name))).toEqual([...names.keys()]);
   });
 
   it('finds nothing for an invalid name', () => {

@@ -1,9 +1,10 @@
 import type { ChunkName, SnapshotStore } from '@smalti/core';
 import { nameOfChunk } from '@smalti/core/checkpoint';
 import { nodeHasher } from '@smalti/platform-node';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { ChunkIndex } from '../src/chunk-index.ts';
 import type { ChunksOptions } from '../src/index.ts';
-import { type Checkpoint, SMALL, World, withOneChange, withPacks } from './world.ts';
+import { buildCheckpoint, type Checkpoint, SMALL, World, withOneChange, withPacks } from './world.ts';
 
 const FOREVER = Number.POSITIVE_INFINITY;
 const MIB = 1024 * 1024;
@@ -60,6 +61,56 @@ describe.each([1, 2])('a commit of one change in format %i', (version) => {
     expect(store.hasTree?.(first.manifest.root)).toBe(false);
     expect(() => world.keep(store, second)).toThrow('is incomplete');
   });
+});
+
+describe.each([1, 2])('the first commit of a process in format %i', (version) => {
+  it('decodes the name of no leaf', () => {
+    const { manifest, chunks } = withOneChange(1, 500, version);
+    const leaves = [...chunks]
+      .filter(([, bytes]) => Buffer.from(bytes).includes(Buffer.alloc(60)))
+      .map(([name]) => name);
+    const world = new World();
+    const store = world.open({ ...SMALL, graceMs: 600_000 });
+    world.call((done) => store.put(chunks, done));
+    const find = vi.spyOn(ChunkIndex.prototype, 'find');
+    onTestFinished(() => find.mockRestore());
+    world.call((done) => store.commit(manifest, done));
+    expect(leaves.length).toBeGreaterThan(50);
+    expect(find.mock.calls.filter(([name]) => leaves.includes(name))).toEqual([]);
+    expect(leaves.filter((name) => !store.hasTree?.(name))).toEqual([]);
+  });
+
+  it('misses any chunk, also a segment of one large item among small ones', () => {
+    const items = Array.from({ length: 30 }, (_, i) => ({
+      key: Uint8Array.of(i),
+      value: new Uint8Array(i === 15 ? 1_500 : 60).fill(i),
+    }));
+    const { manifest, chunks } = buildCheckpoint(1, items, version);
+    for (const missing of chunks.keys()) {
+      const world = new World();
+      const others = new Map([...chunks].filter(([name]) => name !== missing));
+      expect(() => world.keep(world.open(SMALL), { manifest, chunks: others })).toThrow('is incomplete');
+    }
+  });
+});
+
+it('a start reads the batch headers of an indexed pack concurrently', () => {
+  const options = { packBytes: 64 * 1024, batchBytes: 4096 };
+  const { world } = new CountedStore(options, withOneChange(1, 2_000));
+  world.node.kill();
+  world.node.restart();
+  let [pending, peak] = [0, 0];
+  const disk = withPacks(world.node.ports.disk, (file) => ({
+    readAt: (offset, length, done) => {
+      peak = Math.max(peak, ++pending);
+      file.readAt(offset, length, (error, bytes) => {
+        pending -= 1;
+        done(error, bytes);
+      });
+    },
+  }));
+  world.open(options, { disk });
+  expect(peak).toBeGreaterThan(10);
 });
 
 it('reports progress throughout the first commit after a start, and not after it', () => {

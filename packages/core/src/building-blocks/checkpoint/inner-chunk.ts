@@ -89,6 +89,8 @@ export class InnerChunk {
   /** The totals of the children's subtrees. */
   readonly items: number = 0;
   readonly bytesBelow: number = 0;
+  /** The index of the child with the largest subtree. */
+  readonly largestChildIndex: number = 0;
   /** The number of this node's items before each child. */
   readonly starts: number[] = [];
   /** The lengths of the longest key and of the shortest truncated key, which only the format can validate. */
@@ -106,12 +108,17 @@ export class InnerChunk {
     // The offsets of the previous key.
     let before = INNER_HEADER_BYTES;
     let beforeEnd = INNER_HEADER_BYTES;
+    let largestBytes = 0;
     do {
       const at = reader.offset;
       reader.skip(NAME_BYTES);
       const items = reader.varint();
       const bytes = reader.varint();
       if (items === 0 || bytes === 0) throw new DecodeError('an empty subtree', at);
+      if (bytes > largestBytes) {
+        largestBytes = bytes;
+        this.largestChildIndex = this.#offsets.length;
+      }
       this.#offsets.push(at);
       this.starts.push(this.items);
       this.items += items;

@@ -2,6 +2,7 @@ import type { ChunkName } from '../../contracts/storage/snapshot-store.ts';
 import type { Hasher } from '../../ports/hasher.ts';
 import { checkChunk, type ExpectedChunk, mayHaveChildren } from './expected-chunk.ts';
 import type { CheckpointFormat } from './format.ts';
+import type { InnerChunk } from './inner-chunk.ts';
 import { openRoot } from './verify.ts';
 
 /** One step of {@link reach}: the names of reachable chunks (once per reference), or a request for the bytes of some chunks. */
@@ -10,6 +11,8 @@ export type ReachStep = { readonly names: readonly ChunkName[] } | { readonly ge
 /** A traversal in progress. After a `get`, resume it with the bytes of each chunk in order, using null for a missing chunk. */
 export type Reach = Generator<ReachStep, void, readonly (Uint8Array | null)[] | undefined>;
 
+type KnownAt = NonNullable<Parameters<typeof reach>[3]>;
+
 const MAX_BATCH_CHUNKS = 64;
 
 /**
@@ -17,14 +20,15 @@ const MAX_BATCH_CHUNKS = 64;
  * percent of the total. A missing chunk is listed but not descended into. A chunk for which `known` returns true is skipped with its subtree.
  *
  * @param knownAt answers as `known` does, for the name whose 32 bytes start at `offset`. It is optional, and saves decoding the names of known
- * chunks, which are most children after scattered changes.
+ * chunks, which are most children after scattered changes. If `isChildless` is true, the traversal would only list the chunk, so the
+ * caller may handle it at once and return true. A step may then have no names.
  * @throws DamagedChunk if a chunk fails verification.
  */
 export function* reach(
   root: ChunkName,
   hasher: Hasher,
   known: (name: ChunkName) => boolean,
-  knownAt: (bytes: Uint8Array, offset: number) => boolean = () => false,
+  knownAt?: (bytes: Uint8Array, offset: number, isChildless: boolean) => boolean,
 ): Reach {
   if (known(root)) return;
   yield { names: [root] };
@@ -43,10 +47,11 @@ function* reachAll(
   format: CheckpointFormat,
   hasher: Hasher,
   known: (name: ChunkName) => boolean,
-  knownAt: (bytes: Uint8Array, offset: number) => boolean,
+  knownAt: KnownAt | undefined,
 ): Reach {
   const fresh = chunks.filter(({ name }) => !known(name));
-  if (fresh.length === 0) return;
+  // An empty step lets a caller that works in `knownAt` end its time slice.
+  if (fresh.length === 0 && knownAt === undefined) return;
   yield { names: fresh.map(({ name }) => name) };
   const inner = fresh.filter((chunk) => mayHaveChildren(chunk, format));
   for (let at = 0; at < inner.length; at += MAX_BATCH_CHUNKS) {
@@ -56,8 +61,16 @@ function* reachAll(
       const bytes = answers?.[i] ?? null;
       if (bytes === null) continue;
       const checked = checkChunk(bytes, expected, format, hasher);
-      const below = checked.chunk.kind === 'inner' ? checked.chunk.childrenExcept(knownAt) : checked.below;
+      const below =
+        checked.chunk.kind === 'inner' && knownAt !== undefined
+          ? unknownChildren(checked.chunk, format, knownAt)
+          : checked.below;
       yield* reachAll(below, format, hasher, known, knownAt);
     }
   }
+}
+
+function unknownChildren(node: InnerChunk, format: CheckpointFormat, knownAt: KnownAt): ExpectedChunk[] {
+  const areChildless = !mayHaveChildren(node.childAt(node.largestChildIndex), format);
+  return node.childrenExcept((bytes, offset) => knownAt(bytes, offset, areChildless));
 }
