@@ -23,10 +23,14 @@ const MAX_HITS = 2 ** 32 - 1;
 /** The longest key that a rate limiter accepts. */
 const MAX_KEY_BYTES = 1_024;
 
-/** A store for express-rate-limit: `rateLimit({ store: new SmaltiRateLimitStore(smalti, { name: 'api' }), ... })`. */
+/**
+ * A store for express-rate-limit: `rateLimit({ store: new SmaltiRateLimitStore(smalti, { name: 'api' }), ... })`. A client's window is
+ * fixed, and opens with its first request. The middleware's `limit` may be a function. The store has no `resetAll`.
+ */
 export class SmaltiRateLimitStore {
   /** express-rate-limit uses this prefix to detect a request that is counted twice. */
   readonly prefix: string;
+  /** This is false, because all stores with the same name share their counts. */
   readonly localKeys = false;
   readonly #smalti: SmaltiRateLimiters;
   readonly #name: string;
@@ -54,7 +58,10 @@ export class SmaltiRateLimitStore {
    * @throws TypeError if another middleware with a different window uses this store. express-rate-limit may only log the error, so the
    * store keeps the longer window, which weakens neither limit.
    */
-  init(options: { readonly windowMs: number }): void {
+  init(options: {
+    /** Each client's window lasts this many milliseconds. */
+    readonly windowMs: number;
+  }): void {
     // A window from an environment variable is a string.
     const windowMs = Number(options.windowMs);
     const earlierMs = this.#windowMs ?? windowMs;
@@ -67,18 +74,22 @@ export class SmaltiRateLimitStore {
     );
   }
 
+  /** Counts one request in one write, and returns the client's hits, including this one. */
   async increment(key: string): Promise<Hits> {
     return toHits(await this.#limiter.consume(limiterKey(key), this.#calls.options));
   }
 
+  /** Takes one hit off the client's current window. */
   async decrement(key: string): Promise<void> {
     await this.#limiter.refund(limiterKey(key), this.#calls.options);
   }
 
+  /** Ends the client's window, so that its count starts again at 0. */
   async resetKey(key: string): Promise<void> {
     await this.#limiter.reset(limiterKey(key), this.#calls.options);
   }
 
+  /** Returns the client's hits without counting one, or undefined if it has none. The middleware's `getKey` calls this method. */
   async get(key: string): Promise<Hits | undefined> {
     const state = await this.#calls.read((options) => this.#limiter.get(limiterKey(key), options));
     return state.used === 0 ? undefined : toHits(state);

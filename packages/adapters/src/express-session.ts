@@ -24,6 +24,7 @@ export class SmaltiSessionStore extends expressSession.Store {
     this.#sessions = new Sessions(smalti, options);
   }
 
+  /** Builds a request's session from stored data, and records that it was loaded, which `set` and `touch` depend on. */
   override createSession(request: Request, data: SessionData): Session & SessionData {
     const session = super.createSession(request, data);
     this.#storedInfo.set(session, { id: session.id, maxAge: maxAgeOf(session) });
@@ -42,7 +43,10 @@ export class SmaltiSessionStore extends expressSession.Store {
     settleWrite(this.#set(id, session), callback);
   }
 
-  /** Renews the TTL of a session that exists, and leaves its data as it is. */
+  /**
+   * Renews the TTL of a session that exists, and leaves its data as it is. Without `rolling`, express-session does not renew the browser's
+   * cookie.
+   */
   override touch(id: string, session: SessionData, callback?: Callback): void {
     settleWrite(this.#touch(id, session), callback);
   }

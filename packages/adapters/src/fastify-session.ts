@@ -42,10 +42,12 @@ export class SmaltiSessionStore<Session extends FastifySession = FastifySession>
     this.#sessions = new Sessions(smalti, options);
   }
 
+  /** Passes the session to `callback`, or null if it does not exist or has expired. */
   get(id: string, callback: Callback<Session | null>): void {
     settleRead(this.#sessions.get(id), callback);
   }
 
+  /** Stores a session until its cookie expires, or for `ttlMs` if the cookie has no expiry. */
   set(id: string, session: Session, callback?: Callback): void {
     settleWrite(this.#sessions.set(id, session), callback);
   }
@@ -59,6 +61,7 @@ export class SmaltiSessionStore<Session extends FastifySession = FastifySession>
     settleWrite(this.#replace(id, expectedGeneration, session), callback);
   }
 
+  /** Deletes a session. A missing session is not an error. */
   destroy(id: string, callback?: Callback): void {
     settleWrite(this.#sessions.delete(id), callback);
   }
@@ -68,10 +71,12 @@ export class SmaltiSessionStore<Session extends FastifySession = FastifySession>
     settleRead(this.#sessions.all(), callback);
   }
 
+  /** Passes the number of stored sessions to `callback`. */
   length(callback: Callback<number>): void {
     settleRead(this.#sessions.size(), callback);
   }
 
+  /** Deletes all sessions, in one write. */
   clear(callback?: Callback): void {
     settleWrite(this.#sessions.clear(), callback);
   }

@@ -17,10 +17,15 @@ const isKey = (key: unknown): boolean => typeof key === 'string' || key instance
 
 type Listener = (...args: unknown[]) => void;
 
-/** The methods that versions 5 and 6 of Keyv share. Failures are thrown, and Keyv turns them into its `error` event. */
+/**
+ * The methods that versions 5 and 6 of Keyv share. Failures are thrown, and Keyv turns them into its `error` event.
+ *
+ * The methods for several keys send their calls concurrently, and are not atomic. Keyv's `disconnect` leaves Smalti open.
+ */
 abstract class KeyvStore extends EventEmitter {
-  /** Node.js declares `Function[]` as the return type of these two methods, and the store type of Keyv 6 rejects that return type. */
+  /** Returns the listeners of an event. It is declared again because Keyv 6 rejects the return type `Function[]` of Node.js. */
   declare listeners: (event: string | symbol) => Listener[];
+  /** Works like {@link listeners}, but includes the wrappers of `once`. */
   declare rawListeners: (event: string | symbol) => Listener[];
   readonly #smalti: SmaltiMaps;
   readonly #name: string;
@@ -74,25 +79,29 @@ abstract class KeyvStore extends EventEmitter {
     this.#namespace = namespace;
   }
 
-  /** Returns the value as Keyv has serialized it. */
+  /** Returns the value as Keyv has serialized it, or undefined if the key is missing or has expired. */
   async get<Value = string>(key: string): Promise<Value | undefined> {
     return await this.#read(key);
   }
 
+  /** Returns the values in the order of `keys`, with undefined for each missing one. */
   async getMany<Value = string>(keys: string[]): Promise<(Value | undefined)[]> {
     checkList('getMany', keys, 'keys', isKey);
     return await Promise.all(keys.map((key) => this.#read<Value>(key)));
   }
 
+  /** Returns true if the key exists and has not expired. */
   async has(key: string): Promise<boolean> {
     return await this.#calls.read((options) => this.#mapFor(key).has(key, options));
   }
 
+  /** Returns for each key whether it exists. */
   async hasMany(keys: string[]): Promise<boolean[]> {
     checkList('hasMany', keys, 'keys', isKey);
     return await Promise.all(keys.map((key) => this.has(key)));
   }
 
+  /** Deletes an entry, and returns true if it existed. */
   async delete(key: string): Promise<boolean> {
     return (await this.#mapFor(key).delete(key, this.#calls.options)).changed;
   }
@@ -152,16 +161,22 @@ export class SmaltiKeyvStore extends KeyvStore {
     return { expires: true } as never;
   }
 
-  /** @param expires the expiry time, in milliseconds since the epoch. */
+  /**
+   * Stores a value, or deletes the entry if `expires` has passed. It returns true in both cases.
+   *
+   * @param expires the expiry time, in milliseconds since the epoch.
+   */
   async set(key: string, value: unknown, expires?: number): Promise<boolean> {
     return await this.write(key, value, typeof expires === 'number' ? expires - Date.now() : undefined);
   }
 
+  /** Calls {@link set} for each entry, and returns the results. */
   async setMany(entries: { key: string; value: unknown; expires?: number }[]): Promise<boolean[]> {
     checkList('setMany', entries, '{ key, value }', (entry) => isKey(entry?.key));
     return await Promise.all(entries.map(({ key, value, expires }) => this.set(key, value, expires)));
   }
 
+  /** Deletes the entries, and returns for each key whether it existed. */
   async deleteMany(keys: string[]): Promise<boolean[]> {
     checkList('deleteMany', keys, 'keys', isKey);
     return await Promise.all(keys.map((key) => this.delete(key)));
@@ -176,7 +191,12 @@ export class SmaltiKeyvStore extends KeyvStore {
   }
 }
 
-/** A store for Keyv 5. It leaves `setMany` and `deleteMany` to Keyv, which calls `set` or `delete` for all keys concurrently. */
+/**
+ * A store for Keyv 5. It leaves `setMany` and `deleteMany` to Keyv, which calls `set` or `delete` for all keys concurrently.
+ *
+ * Keyv 5 prefixes its keys, so its namespaces can share a store that has not been written to yet. They then use the map of the last
+ * namespace, and `clear`, `iterator` and keys without a prefix fail.
+ */
 export class SmaltiKeyv5Store extends KeyvStore {
   /** Keyv 5 offers its iterator only if the store's `dialect` is on a hard-coded list. */
   readonly opts = { dialect: 'redis' };
@@ -192,6 +212,7 @@ export class SmaltiKeyv5Store extends KeyvStore {
     }
   }
 
+  /** Stores a value for `ttlMs` milliseconds, by default without expiry, and returns true. A TTL of 0 or less deletes the entry. */
   async set(key: string, value: unknown, ttlMs?: number): Promise<boolean> {
     return await this.write(key, value, ttlMs ?? undefined);
   }

@@ -4,7 +4,7 @@ import { StoreCalls, type TimeoutOption } from './store-calls.ts';
 
 /** The options of a session store. */
 export interface SessionStoreOptions extends TimeoutOption {
-  /** The name of the map that holds the sessions. Default `sessions`. */
+  /** The name of the map that holds the sessions, as JSON. Default `sessions`. */
   readonly name?: string;
   /** How long a session is kept after its last use if its cookie has no expiry, in milliseconds. Default one day. */
   readonly ttlMs?: number;

@@ -9,6 +9,7 @@ export interface CallOptions {
 
 /** A member from `openSmalti` or a client from `connectSmalti`, as the session and Keyv stores use it. */
 export interface SmaltiMaps {
+  /** Returns the map in which a store keeps its entries. */
   map<V>(name: string): SmaltiMap<V>;
 }
 
@@ -30,6 +31,7 @@ export interface SmaltiMap<V> {
 
 /** A member or a client, as the rate limit store uses it. */
 export interface SmaltiRateLimiters {
+  /** Returns the rate limiter in which a store counts its hits. */
   rateLimiter(name: string, rate: { limit: number; windowMs: number }): SmaltiRateLimiter;
 }
 
@@ -49,11 +51,21 @@ export interface RateLimitState {
 export interface SmaltiTopics {
   /** Only a client has a connection. */
   readonly connection?: { readonly state: string };
-  topic<T>(name: string, options: { codec: Codec<T> }): SmaltiTopic<T>;
+  /** Returns a topic on which the servers exchange messages. */
+  topic<T>(
+    name: string,
+    options: {
+      /** The adapter passes a codec that keeps binary values. */
+      codec: Codec<T>;
+    },
+  ): SmaltiTopic<T>;
 }
 
+/** A codec converts between the messages of a topic and bytes. */
 export interface Codec<T> {
+  /** Returns the bytes to publish for a message. */
   encode(value: T): Uint8Array;
+  /** Restores a message from the bytes that `encode` has returned. */
   decode(bytes: Uint8Array): T;
 }
 

@@ -22,13 +22,23 @@ import {
 export interface SocketIoAdapterOptions {
   /** The prefix of the topics. Servers with the same name form one Socket.IO cluster. Default `socket.io`. */
   readonly name?: string;
-  /** An idle server announces itself at this interval, in milliseconds. Default 5,000. */
+  /**
+   * An idle server announces itself at this interval, in milliseconds. Default 5,000. Each namespace sends its own heartbeats. With
+   * thousands of namespaces, raise this option and `heartbeatTimeout`, and set Socket.IO's `cleanupEmptyChildNamespaces`.
+   */
   readonly heartbeatInterval?: number;
-  /** A server that has been silent for this many milliseconds is no longer waited for. Default 10,000. */
+  /**
+   * A server that has been silent for this many milliseconds is no longer waited for. Default 10,000. After a crash, the other servers'
+   * `fetchSockets` and acknowledgements can time out until then.
+   */
   readonly heartbeatTimeout?: number;
   /**
    * How many namespaces of one client get two subscriptions of their own. The others share two, on which servers of release 0.3.0 do not
    * reach them. Default 256 on a client, and no limit on a member.
+   *
+   * The messages of those other namespaces are published twice, and reach every server that has such a namespace. The shared topics need a
+   * ticket for all namespaces, such as `socket.io#/*`. If a client's ticket grants only some, raise this option instead, up to 512, which
+   * takes all of the client's 1,024 subscriptions.
    */
   readonly maxOwnTopics?: number;
   /** Receives an error when a message may have been lost. By default it becomes a process warning, at most every ten seconds. */
@@ -76,6 +86,17 @@ interface AdapterContext {
 
 /**
  * Returns an adapter for Socket.IO: `new Server(httpServer, { adapter: createAdapter(smalti) })`.
+ *
+ * Broadcasts, rooms, acknowledgements, `fetchSockets`, `socketsJoin`, `socketsLeave`, `disconnectSockets` and `serverSideEmit` work across
+ * servers. Data travels as JSON, and binary values arrive as Buffers.
+ *
+ * - Each message arrives at most once, in the order in which its server has sent it. A server misses it if it is cut off, or has fallen
+ *   about 8 MiB behind.
+ * - `fetchSockets` and `serverSideEmitWithAck` first wait up to five seconds for a new or reconnected server to find the others, so later
+ *   messages can overtake them.
+ * - A server keeps delivering to its own sockets while Smalti is unreachable. If its client is reconnecting or has failed, requests and
+ *   acknowledgements fail unless they are `local`. A member that is cut off covers only the servers that it still reaches, after
+ *   `heartbeatTimeout`.
  *
  * @throws TypeError for an invalid argument.
  */

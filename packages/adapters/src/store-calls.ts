@@ -4,7 +4,8 @@ import type { CallOptions } from './smalti.ts';
 export interface TimeoutOption {
   /**
    * How long a call may wait for Smalti, in milliseconds. Once this process has been cut off for that long, calls fail at once. By default
-   * a call fails after ten seconds without progress.
+   * a call fails after ten seconds without progress. Calls work again when the process has a leader. A write that has timed out may still
+   * be applied.
    */
   readonly timeoutMs?: number;
 }

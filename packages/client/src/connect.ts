@@ -20,10 +20,16 @@ export interface ConnectOptions extends CallOptions {
   readonly ticket?: string | (() => string | Promise<string>) | undefined;
   /**
    * The certificate authorities that `wss://` trusts instead of the system's, as PEM text or its bytes. Only Node.js supports this option.
+   * For example, pass `readFileSync('ca.pem')`.
    */
   readonly ca?: string | Uint8Array | readonly (string | Uint8Array)[] | undefined;
   /** Receives warnings, for example about a lost lock or a failed job. Default: `console`. */
-  readonly logger?: { warn(message: string, fields?: object): void } | undefined;
+  readonly logger?:
+    | {
+        /** Logs one warning. `fields` has its details as structured data. */
+        warn(message: string, fields?: object): void;
+      }
+    | undefined;
 }
 
 type AnyMachine = MachineDefinition | (() => MachineCodecs<unknown, unknown, unknown>);
@@ -39,18 +45,35 @@ const OPTION_NAMES: OptionNames<ConnectOptions> = {
 };
 const ADDRESS_PATTERN = /^(?:(ws|http)(s?):\/\/)?([^\s/?#@]+)(\/[^\s?#]*)?$/;
 
-/** Connects to a cluster that runs a state machine from `defineMachine`, with typed commands and queries. */
+/**
+ * Connects to a cluster that runs a state machine from `defineMachine`, with typed commands and queries. Pass the same `machine` as on the
+ * nodes. The nodes check the input of clients, for which you should set `requireCheckedInput`, and limit the time of their queries: see
+ * [state machines](docs/reference/machines.md).
+ */
 export function connectSmalti<Commands, Queries>(
   addresses: string | readonly string[],
-  options: ConnectOptions & { readonly machine: MachineDefinition<Commands, Queries> },
+  options: ConnectOptions & {
+    /** The client takes its commands, queries and codecs from this definition. */
+    readonly machine: MachineDefinition<Commands, Queries>;
+  },
 ): Promise<DefinedClient<Commands, Queries>>;
 /** Connects to a cluster that runs a hand-written `StateMachine`. Only its signature and codecs are used, and the client never closes it. */
 export function connectSmalti<Command, Query, Result>(
   addresses: string | readonly string[],
-  options: ConnectOptions & { readonly machine: () => MachineCodecs<Command, Query, Result> },
+  options: ConnectOptions & {
+    /** This function returns the machine, or only its signature and codecs. */
+    readonly machine: () => MachineCodecs<Command, Query, Result>;
+  },
 ): Promise<MachineClient<Command, Query, Result>>;
 /**
  * Connects to a cluster as a client, and resolves when a node has accepted it. The client moves to another address when its node fails.
+ *
+ * The client appends `/client` to each address, so an address may end in the path under which a proxy serves the nodes. Use `wss://` for
+ * nodes with TLS.
+ *
+ * The call fails with `OFFLINE` if no node accepts the client within `timeoutMs`. The message has the last error of each address. On
+ * Node.js, that error distinguishes an untrusted certificate, a closed port, an unknown host and the HTTP status of a proxy. Browsers hide
+ * these details from a page.
  *
  * @param addresses the HTTP ports of the nodes, such as `ws://a:8001`, `wss://smalti.example.com` or `a:8001`. One string may list several,
  *   separated by commas.

@@ -35,7 +35,13 @@ export class ServiceClient<Commands, Queries> extends MachineClient<MachineQuery
     (name) => async (input: unknown, options?: ReadOptions) =>
       this.query(createCall('query', name, input), options),
   );
-  /** Each function yields the result of its query, and then the newest result after each change, until the signal aborts or this client closes. */
+  /**
+   * `live.NAME(input, { signal })` returns an async iterator over the results of a query, until the signal aborts or this client closes.
+   * The first result is linearizable. Each later one is the newest after a change, so a slow reader skips results.
+   *
+   * The iterator continues on another node after a failover, and never goes back in time. It counts as a subscription, and throws if the
+   * query fails or the ticket stops allowing it. In a test cluster, wait for a result with `cluster.run(results.next())`.
+   */
   readonly live: LiveQueriesOf<Queries, Pick<CallOptions, 'signal'>>;
 
   /** `connectService` creates it. */

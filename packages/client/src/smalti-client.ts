@@ -20,7 +20,22 @@ import { remoteBackend } from './remote-backend.ts';
 
 /** A process's connection to a cluster, with the typed API. A client stores no data and is not a member of the group. */
 export class SmaltiClient extends Collections implements AsyncDisposable {
-  /** Resolves with the reason if the nodes refuse this client for good, for example because its ticket has expired. */
+  /**
+   * Resolves with the reason when this client gives up. Every call, watch, subscription, worker, election and schedule then throws that
+   * reason, and the signals of locks and running jobs abort. To go on, call `connectSmalti` again.
+   *
+   * A client gives up at the first refusal of an expired ticket that was given as a string. Otherwise the nodes must have refused at least
+   * six attempts in a row, and every attempt for this long:
+   *
+   * - 1 s for any refusal of the first connection;
+   * - 5 s for `WRONG_CLUSTER`, as after a restore;
+   * - 30 s for `DENIED` or `VERSION_MISMATCH`, as after a password change;
+   * - 5 minutes for `DENIED` if the ticket function has returned HTML, JSON or a sentence.
+   *
+   * An attempt that reaches no node, or whose ticket function throws, starts the count again, because waiting may help. A client with a
+   * wrong password therefore stays `reconnecting` while one of its addresses is down. Its `reason`, its warnings and the timeouts of its
+   * calls name the refusal.
+   */
   readonly failed: Promise<SmaltiError>;
   readonly #connection: Connection;
 
@@ -51,6 +66,7 @@ export class SmaltiClient extends Collections implements AsyncDisposable {
     await this.#connection.close();
   }
 
+  /** Calls {@link close} at the end of an `await using` block. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
   }
@@ -58,15 +74,19 @@ export class SmaltiClient extends Collections implements AsyncDisposable {
 
 /** The part of a state machine that a client needs. */
 export interface MachineCodecs<Command, Query, Result> {
+  /** The signature identifies the machine, and must equal that of the nodes' machine. */
   readonly signature: string;
+  /** The client encodes its commands with this codec. */
   readonly commands: Codec<Command>;
+  /** The client encodes its queries with this codec. */
   readonly queries: Codec<Query>;
+  /** The client decodes the results of commands and queries with this codec. */
   readonly results: Codec<Result>;
 }
 
 /** A connection to a cluster that runs a custom state machine. */
 export class MachineClient<Command, Query, Result> implements AsyncDisposable {
-  /** Resolves with the reason if the nodes refuse this client for good. */
+  /** Resolves with the reason when this client gives up, as {@link SmaltiClient.failed} describes. */
   readonly failed: Promise<SmaltiError>;
   readonly #connection: Connection;
   readonly #codecs: MachineCodecs<Command, Query, Result>;
@@ -126,6 +146,7 @@ export class MachineClient<Command, Query, Result> implements AsyncDisposable {
     return this.#connection.close();
   }
 
+  /** Calls {@link close} at the end of an `await using` block. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
   }

@@ -68,6 +68,7 @@ export class MachineMember<Command, Query, Result> implements AsyncDisposable {
     await this.close();
   }
 
+  /** Calls {@link close} at the end of an `await using` block. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
   }

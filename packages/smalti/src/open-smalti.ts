@@ -13,10 +13,16 @@ const loadProtocols = async () => (await import('@smalti/server')).protocols;
 
 // This overload comes first, because TypeScript picks the first overload for options of the type `any`.
 /**
- * Starts this process as a member of a Raft group, and resolves when it can read and write. That needs a majority of the group's
- * processes.
+ * Starts this process as a member of a Raft group, and resolves when it can read and write. That needs a majority of the group's processes.
+ * The options decide whether it uses the disk and the network:
  *
- * Without `listen` the process is a group of one that opens no port and needs no key. If `data` is also omitted, everything is in memory.
+ * - `openSmalti()` keeps its own data in memory. It opens no port, and needs no key.
+ * - `openSmalti({ data })` also opens no port, and keeps the data in a directory, which starts below 1 MB.
+ * - `openSmalti({ data, listen, key })` can replicate to other processes. With `peers` it forms a group with them, and with `join` it
+ *   enters an existing one. With neither, it is a group of one.
+ *
+ * A `data`, `listen` or `password` that is present but `undefined`, such as `data: process.env.DATA`, is an error. So an unset variable
+ * cannot turn off the disk, the port or authentication.
  *
  * @throws SmaltiError `BAD_OPTION`, `ADDRESS_IN_USE`, `STORAGE_*`, `ABORTED`. After an error, nothing is left open, except that an
  *   aborted start keeps its directory and ports until a pending `open` of the state machine has settled.

@@ -17,6 +17,7 @@ export interface LeaveOptions {
   readonly timeoutMs?: number;
   /** Leaves without a replacement if none is ready, so that the group has one voter fewer. Default false. */
   readonly force?: boolean;
+  /** Aborting this signal ends the wait for a replacement. */
   readonly signal?: AbortSignal;
   /** How long locks and jobs may take to drain after leaving, like the `timeoutMs` option of `close`. */
   readonly drainMs?: number;
@@ -33,6 +34,7 @@ const LEAVE_OPTIONS: OptionNames<LeaveOptions> = {
 export class Smalti extends Collections implements AsyncDisposable {
   /** The Raft group: members, status, events and checkpoints. */
   readonly group: KvGroup;
+  /** The addresses at which this process serves Redis and HTTP clients. */
   readonly servers: SmaltiServers;
   /** Resolves with the reason if this process can no longer take part, for example after a disk failure or its removal from the group. */
   readonly failed: Promise<SmaltiError>;
@@ -74,6 +76,7 @@ export class Smalti extends Collections implements AsyncDisposable {
     await this.close();
   }
 
+  /** Calls {@link close} at the end of an `await using` block. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
   }

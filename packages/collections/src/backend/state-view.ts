@@ -139,12 +139,22 @@ export interface LocalCopy extends Disposable {
   close(): void;
 }
 
-/** A live local copy of one collection. `subscribe` and `getSnapshot` work unbound, as React's `useSyncExternalStore` calls them. */
+/**
+ * A live local copy of one collection. `subscribe` and `getSnapshot` work unbound, as React's `useSyncExternalStore` calls them.
+ *
+ * Errors of `getSnapshot` reach React's error boundary, so close a mirror after its components have unmounted. For hydration, the hook's
+ * third argument must return the content that the server has rendered, so send that content with the page.
+ */
 export interface Mirror<Snapshot = unknown> extends Disposable {
   /** The milliseconds since an online node last confirmed that the copy is current. Always 0 on a member. */
   readonly ageMs: number;
   /**
-   * Returns the whole content, frozen. The result keeps its identity until the content changes, and so does each value in it.
+   * Returns the whole content: a read-only `Map` or `Set` in byte order, an array for a vec, or the value of a cell or once. Arrays and
+   * plain objects in it are frozen. Do not modify other values, such as bytes.
+   *
+   * A snapshot keeps its identity until the content changes, and so does each unchanged value in it. It never shows a part of a
+   * transaction, but the mirrors of two collections can show one transaction at different moments. The first call after a change lists the
+   * whole collection, and decodes only new values. Until that call, a change copies nothing.
    *
    * @throws SmaltiError the reason if the mirror or its client has failed, `GROUP_CLOSED` if either was closed, or `ENCODING` while a value
    * cannot be decoded.

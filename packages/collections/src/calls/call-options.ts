@@ -2,19 +2,29 @@ import type { OptionNames } from '@smalti/core';
 
 /** The timeout and the abort signal of a call. */
 export interface CallOptions {
+  /** Aborting this signal makes the call fail with `ABORTED`. The error's `outcome` shows whether a write may still be applied. */
   readonly signal?: AbortSignal;
-  /** In milliseconds. By default a call times out after ten seconds without progress. */
+  /**
+   * The call times out after this many milliseconds, or by default after ten seconds without progress. The error's `outcome` shows whether
+   * a write may still be applied. Waits for a lock, a job, a result or the value of a `once` have no default limit.
+   */
   readonly timeoutMs?: number;
 }
 
 export const CALL_OPTIONS: OptionNames<CallOptions> = { signal: true, timeoutMs: true };
 
-/** How fresh a read must be: see `Consistency` of `@smalti/raft`. */
+/**
+ * The consistency decides how fresh a read must be.
+ *
+ * - `strong` is linearizable: the read sees every write that was acknowledged anywhere before the call.
+ * - `weak` reads the state of this member, or of the client's node, however stale it is.
+ * - `{ maxAgeMs }` reads that state if it is known to be no older than this, and otherwise behaves like `strong`.
+ */
 export type ReadConsistency = 'strong' | 'weak' | { readonly maxAgeMs: number };
 
 /** The options of a read. */
 export interface ReadOptions extends CallOptions {
-  /** Default `strong`, which is linearizable: the read sees every write that was acknowledged anywhere before the call. */
+  /** Decides how fresh the read must be. The default is `strong`, which is linearizable. */
   readonly consistency?: ReadConsistency;
 }
 

@@ -31,6 +31,10 @@ export interface Changed {
 /** The result of `compareExchange`. */
 export interface Exchanged<V> {
   readonly at: number;
+  /**
+   * True if the write was made. `compareExchange` compares by deep equality, and also accepts `expected` in the form in which it would be
+   * stored. So with JSON, a `Date` equals its text.
+   */
   readonly exchanged: boolean;
   /** The value after the call. */
   readonly current: V | undefined;

@@ -50,7 +50,12 @@ import { exemptFromProxies } from './proxies.ts';
 
 /** The options of `close`. */
 export interface CloseOptions {
-  /** How many milliseconds `close` waits for running jobs and for work under locks. It may be `Infinity`. Default 5,000. */
+  /**
+   * How many milliseconds `close` waits for running jobs and for work under locks. It may be `Infinity`. Default 5,000.
+   *
+   * Without a majority, `close` can take about four seconds longer. A member that is ephemeral or hands over its vote can wait
+   * [up to a minute](docs/reference/members.md#scaling-down) more.
+   */
   readonly timeoutMs?: number;
 }
 
@@ -58,8 +63,20 @@ const CLOSE_OPTIONS: OptionNames<CloseOptions> = { timeoutMs: true };
 const CLOSE_TIMEOUT_MS = 5_000;
 
 /**
- * The typed API of a group. Each method returns a cheap handle to the collection of that name. The data is stored in the
- * keyspace, where Redis clients see it too.
+ * Members and clients share this typed API. Methods such as `map` return a cheap handle to the collection of that name. Redis clients see
+ * the same collections and topics, but no locks, job queues, schedules or rate limiters.
+ *
+ * These rules apply to all handles:
+ *
+ * - The calls of one process take effect in call order, and a burst of calls waits its turn. The exceptions are calls that read before they
+ *   write (`update`, `compareExchange` and transactions), and writes with an asynchronous schema. Await those before a call that must
+ *   follow them.
+ * - Methods such as `entries` and `values` return async iterators: use `for await` or `Array.fromAsync`. They throw if their `signal`
+ *   aborts or the process closes. Leaving a loop, or calling `return()`, releases any iterator at once, also while it waits.
+ * - An option that is `null` counts as not given, and a number may be a string such as `'5000'`. Durations are milliseconds, so `'5s'` is
+ *   invalid. An invalid option throws `BAD_OPTION`.
+ * - While a voter is out of memory, writes that add data fail with `OUT_OF_MEMORY`. Locks and workers keep working within a
+ *   [reserve](docs/reference/memory.md).
  */
 export class Collections {
   readonly #client: Backend;
@@ -243,7 +260,10 @@ export class Collections {
     return new Batch(this.#client, parseRunReference('batch', 'the name', name, run));
   }
 
-  /** Yields the statistics of every queue that has jobs, settings or recent activity, in the order of their names. */
+  /**
+   * Yields the statistics of every queue that has jobs, settings or recent activity, in the order of their names. A ticket needs the grant
+   * `all`.
+   */
   queues(options: ReadOptions = {}): AsyncIterableIterator<QueueStats> {
     return new StoredKey(this.#client, 'list of', 'queues').iterate(options, (read) =>
       this.#listQueues(read),
@@ -256,9 +276,16 @@ export class Collections {
   }
 
   /**
-   * Runs `handler` on a cron schedule, or at an {@link Interval}. Each occurrence becomes exactly one job of the queue `schedule:<name>`, however many processes make this
-   * call, and the runs do not overlap. Like `work`, it resolves only when the signal aborts or `close()` is called. The promise's
-   * property `stored` resolves as soon as the group holds the schedule.
+   * Runs `handler` at the times of a [cron expression](docs/reference/schedules.md#cron-expressions), or at an {@link Interval}. Each
+   * occurrence becomes exactly one job of the queue `schedule:<name>`, however many processes make this call. Like `work`, it resolves only
+   * when the signal aborts or `close()` is called. The promise's property `stored` resolves as soon as the group holds the schedule.
+   *
+   * - Each run waits for the earlier ones, as does any job that you put into the queue. A run whose process has crashed holds up the next
+   *   ones until its lease ends, after 30 seconds by default.
+   * - A process runs nothing else of the schedule until a handler that exceeded `timeLimitMs` has ended, unless `onTimeLimit` is `abandon`.
+   * - A name stands for one schedule. Declaring it twice in one process logs a warning.
+   * - While memory is full, a schedule still starts and fires, on a bounded reserve, so it can clean up.
+   * - A ticket needs `put` and `work` on the queue.
    *
    * @example
    * ```ts
@@ -276,6 +303,7 @@ export class Collections {
     options: ScheduleOptions,
     handler: Work<ScheduledRun>,
   ): RunningSchedule;
+  /** Declares a schedule in the same way, with the options after the handler or without any. */
   schedule(
     name: string,
     expression: string | Interval,
@@ -294,7 +322,8 @@ export class Collections {
   }
 
   /**
-   * Adds a run of a declared schedule now, whatever its `overlap` is. The run waits for earlier ones, and the occurrences stay as they are.
+   * Adds a run of a declared schedule now, whatever its `overlap` is, and returns `{ id, changed, at }` with the id of its job. The run
+   * waits for earlier ones, and the occurrences stay as they are.
    *
    * @throws SmaltiError `REJECTED` if the schedule does not exist, or before state machine version 5.
    */
@@ -354,7 +383,10 @@ export class Collections {
 
   /**
    * Writes to several collections atomically. `work` reads first and then writes, all through `tx`. If a value that `work` has read changes
-   * before the writes are applied, `work` is called again, so it must have no side effects.
+   * before the writes are applied, `work` is called again, so it must have no side effects. The call resolves with a {@link Transacted},
+   * and not with the result of `work`.
+   *
+   * If one write fails, such as an `increment` of a text, none is applied. Contended transactions take longer on a client than on a member.
    *
    * @example
    * ```ts
@@ -398,9 +430,9 @@ export class Collections {
   }
 
   /**
-   * Leader election: one process at a time runs `lead`, until `lead` returns or its signal aborts. The process that has waited longest then
-   * takes over. Resolves when `options.signal` aborts or `close()` is called, once `lead` has ended. If `lead` throws while this process is
-   * the leader, the call rejects with that error.
+   * Runs `lead` in one process at a time, until `lead` returns or its signal aborts. The process that has waited longest then takes over,
+   * and this one campaigns again. The call keeps trying through outages. It resolves when `options.signal` aborts or `close()` is called,
+   * once `lead` has ended. If `lead` throws before `held.signal` has aborted, this process withdraws, and the call rejects with that error.
    *
    * @example
    * ```ts
@@ -420,7 +452,8 @@ export class Collections {
   }
 
   /**
-   * Resolves once this process has applied the log up to `at`. Pass the `at` of a write made elsewhere to read it here.
+   * Resolves once this process has applied the log up to `at`. Pass the `at` of a write made elsewhere to read it here. The write must be
+   * of the same cluster: see {@link Positioned.at}.
    *
    * @example
    * ```ts
@@ -438,10 +471,14 @@ export class Collections {
   }
 
   /**
-   * Shuts this process's work down. It aborts the `signal` of locks and elections, stops workers from taking jobs, and waits until all locks are
-   * released and all jobs have ended. Meanwhile the leases of those locks and jobs are renewed and the whole API works. At `timeoutMs` it
-   * aborts `job.signal` and
-   * `held.lostSignal`. Work that is still running then keeps its lock or job until the lease ends, and the job's attempt is not counted.
+   * Shuts this process's work down. It aborts the `signal` of locks and elections, stops workers from taking jobs, and waits until all
+   * locks are released and all jobs have ended. Meanwhile their leases are renewed, and the whole API works.
+   *
+   * At `timeoutMs` it aborts `job.signal` and `held.lostSignal`, and `work` stops waiting for handlers that have a time limit. Work that is
+   * still running keeps its lock or job until the lease ends. An interrupted job runs again, and is charged neither a failure nor a lost
+   * lease.
+   *
+   * If all members close at once, the last cannot acknowledge its jobs. That is logged, and the jobs run again after the restart.
    *
    * @example
    * ```ts

@@ -9,6 +9,7 @@ import type { StoredKey } from './stored-key.ts';
  * A validator for written values, from any library that implements Standard Schema (https://standardschema.dev): Zod, Valibot, ArkType.
  */
 export interface Schema<V> {
+  /** The validation library provides this property, as Standard Schema specifies it. */
   readonly '~standard': {
     readonly version: 1;
     readonly vendor: string;
@@ -29,11 +30,14 @@ type SchemaResult<V> =
 /** How the values of a collection are encoded and validated. */
 export interface ValueOptions<V> {
   /**
-   * Default: JSON, which `redis-cli` can show; for a set, text. Use `textCodec` for text that Redis clients write, `bytesCodec` for bytes,
-   * and `cborCodec()` for values that JSON loses, such as a `Map`.
+   * The codec decides how values are stored. The default is JSON, which `redis-cli` can show, and for a set it is text. With JSON, a `Date`
+   * comes back as a string. A `Map`, `Set`, `Error` or `NaN` loses its content, which logs one warning for each collection.
+   *
+   * Use {@link cborCodec} to keep such values, `textCodec` for plain text as Redis clients write it, and `bytesCodec` for bytes. Reading a
+   * value that the codec cannot decode throws `ENCODING`, with the key in the message and in `details.key`.
    */
   readonly codec?: Codec<V>;
-  /** Validates each value before it is written. */
+  /** Validates each value before it is written. The schema's output is stored. The write of an invalid value fails with `BAD_OPTION`. */
   readonly schema?: Schema<V>;
 }
 

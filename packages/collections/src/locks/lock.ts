@@ -23,6 +23,9 @@ export interface Holder {
  * A distributed lock, or with `permits` a semaphore. Waiters get the lock in order of arrival, across all processes; an outage can
  * change that order. It is not reentrant. A holder that fails to renew within `ttlMs` loses the lock, possibly without knowing: the
  * fencing token, {@link Held.token}, protects against such a holder.
+ *
+ * A waiting process that has died delays the others by about a second. A process that has waited five seconds for a lock that it holds
+ * itself logs a warning.
  */
 export class Lock {
   readonly #locks: ProcessLocks;
@@ -36,7 +39,7 @@ export class Lock {
 
   /**
    * Waits for the lock, without a limit unless `timeoutMs` or `signal` is given. Release the lock when the work is done, because `close()`
-   * waits for the release.
+   * waits for the release. Without a majority the call fails, by default once a request has had no answer for ten seconds.
    *
    * @example
    * ```ts
@@ -74,8 +77,8 @@ export class Lock {
   }
 
   /**
-   * Waits for the lock, runs `work`, and releases the lock. `signal` ends the wait, and later aborts the signal that `work` receives. If the
-   * lock is lost meanwhile, a warning is logged and the result of `work` is still returned.
+   * Waits for the lock like {@link acquire}, runs `work`, releases the lock, and returns the result of `work`. `signal` ends the wait, and
+   * later aborts the signal that `work` receives. If the lock is lost meanwhile, a warning is logged and the result is still returned.
    *
    * @example
    * ```ts

@@ -3,7 +3,9 @@ import { badOption, readOptions, toNumber, wholeNumber } from '../calls/option-c
 
 /** A rate: at most `limit` units in `windowMs` milliseconds. */
 export interface RateLimit {
+  /** Each window allows this many units, from 1 to 4,294,967,295. */
   readonly limit: number;
+  /** A window lasts this many milliseconds. A fraction is rounded up. */
   readonly windowMs: number;
 }
 

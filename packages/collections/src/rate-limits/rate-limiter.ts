@@ -12,7 +12,10 @@ import { MAX_UNITS, parseRateLimit, type RateLimit } from './rate-limit.ts';
 
 /** The options of `consume`. */
 export interface ConsumeOptions extends CallOptions {
-  /** The number of units. A fraction is rounded up, and 0 changes nothing. Default 1. */
+  /**
+   * The number of units, by default 1. A fraction is rounded up. A cost of 0 is always allowed and changes nothing, and one above the limit
+   * is always denied. A negative cost or `NaN` throws `BAD_OPTION`.
+   */
   readonly cost?: number;
 }
 
@@ -56,6 +59,9 @@ interface Answer {
 /**
  * A rate limiter that all processes share. Each key has a fixed window, which opens with its first request. So up to twice the limit can
  * pass in a short time around the end of a window.
+ *
+ * Limiters with the same name share their counters. A process logs a warning if it has two rates under one name, or if a decision reveals
+ * another process's rate.
  */
 export class RateLimiter {
   readonly #storedKey: StoredKey;
@@ -70,8 +76,10 @@ export class RateLimiter {
   }
 
   /**
-   * Decides on one request, in one log entry. A denied request uses no units. A number counts as its text, and calls without a key
-   * share one counter.
+   * Decides on one request, in one log entry. A denied request resolves with `allowed: false`, and uses no units.
+   *
+   * A key is text or bytes of any length, or a number, which counts as its text. Requests whose key is `undefined` or `null` share one
+   * counter, which is logged.
    *
    * @throws SmaltiError if the group cannot decide, for example without a quorum or when its memory reserve is used up.
    */

@@ -32,6 +32,7 @@ export interface CellOptions extends CallOptions {
 
 const CELL_OPTIONS: OptionNames<CellOptions> = { ...CALL_OPTIONS, ttlMs: true };
 
+/** The cell has a new value. */
 interface CellSetEvent<V> extends Positioned {
   readonly type: 'set';
   readonly value: V;
@@ -50,7 +51,10 @@ export class ReplicatedCell<V> {
     this.#codec = new Values(this.#storedKey, options);
   }
 
-  /** Writes the value. Resolves when a majority has the write on disk and this process has applied it. */
+  /**
+   * Writes the value, and replaces the cell's TTL. Resolves with `{ changed, at }` when a majority has the write on disk and this process
+   * has applied it.
+   */
   async set(value: V, options: CellOptions = {}): Promise<Changed> {
     const read = this.#storedKey.options(options, CELL_OPTIONS);
     const call = pickCallOptions(read);
@@ -84,7 +88,8 @@ export class ReplicatedCell<V> {
 
   /**
    * Replaces the value with the result of `updater`, atomically; `undefined` clears the cell. Calls run one at a time in this process, and
-   * are retried if another process changes the value, so `updater` must have no side effects. The cell keeps its TTL.
+   * are retried if another process changes the value, so `updater` must have no side effects. The cell keeps its TTL. The result is
+   * `{ value, at }`, with the new value.
    *
    * @example
    * ```ts
@@ -102,7 +107,11 @@ export class ReplicatedCell<V> {
   }
 
   /**
-   * Adds `by` to the number in the cell atomically, in one log entry. An empty cell counts as 0. The schema does not check the sum.
+   * Adds `by` to the number in the cell atomically, in one log entry. An empty cell counts as 0. The schema does not check the sum. The
+   * result is `{ value, at }`, with the sum as `value`.
+   *
+   * The codec must store numbers as decimal text, as the default does. With another codec the call throws `BAD_OPTION`, so use
+   * {@link update}.
    *
    * @example
    * ```ts

@@ -62,7 +62,8 @@ export class ReplicatedMap<V> {
   }
 
   /**
-   * Writes the value. Resolves when a majority has the write on disk and this process has applied it.
+   * Writes the value, and replaces the entry's TTL. Resolves with `{ changed, at }` when a majority has the write on disk and this process
+   * has applied it. `changed` is false if the option `if` has prevented the write.
    *
    * @example
    * ```ts
@@ -95,7 +96,7 @@ export class ReplicatedMap<V> {
     return { at, changed: when === 'always' || changed };
   }
 
-  /** Deletes one entry, or several atomically. */
+  /** Deletes one entry, or several atomically. `changed` is false if none of them existed. */
   async delete(keys: Name | readonly Name[], options: CallOptions = {}): Promise<Changed> {
     const fields = this.#storedKey.members(keys);
     if (fields.length === 0) return await this.#storedKey.nothing(options);
@@ -118,7 +119,7 @@ export class ReplicatedMap<V> {
    * const { exchanged } = await smalti.map<string>('orders').compareExchange('o1', 'open', 'paid');
    * ```
    *
-   * @returns the value that the entry has now, which another caller may have written.
+   * @returns `{ exchanged, current, at }`. `current` is the value that the entry has now, which another caller may have written.
    */
   async compareExchange(
     key: Name,
@@ -131,7 +132,8 @@ export class ReplicatedMap<V> {
 
   /**
    * Replaces a value with the result of `updater`, atomically; `undefined` deletes the entry. Calls for one key run one at a time in this
-   * process, and are retried if another process changes the value, so `updater` must have no side effects. The entry keeps its TTL.
+   * process, and are retried if another process changes the value, so `updater` must have no side effects. The entry keeps its TTL. The
+   * result is `{ value, at }`, with the new value.
    *
    * @example
    * ```ts
@@ -151,7 +153,11 @@ export class ReplicatedMap<V> {
   }
 
   /**
-   * Adds `by` to a number atomically, in one log entry. A missing entry counts as 0. The schema does not check the sum.
+   * Adds `by` to a number atomically, in one log entry. A missing entry counts as 0. The schema does not check the sum. The result is
+   * `{ value, at }`, with the sum as `value`.
+   *
+   * The codec must store numbers as decimal text, as the default does. With another codec the call throws `BAD_OPTION`, so use
+   * {@link update}.
    *
    * @example
    * ```ts
@@ -263,6 +269,7 @@ export class ReplicatedMap<V> {
       yield this.#decodePairs(page, (read) => [read()]);
   }
 
+  /** Lets `for await` read the {@link entries}. */
   [Symbol.asyncIterator](): AsyncIterableIterator<[string, V]> {
     return this.entries();
   }

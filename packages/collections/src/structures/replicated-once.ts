@@ -60,7 +60,9 @@ export class ReplicatedOnce<V> {
   }
 
   /**
-   * Resolves with the value as soon as this process has it. Waits indefinitely, unless `timeoutMs` or `signal` is given.
+   * Resolves with the value as soon as this process has it. By default it waits without a limit.
+   *
+   * @throws SmaltiError `TIMEOUT` after `timeoutMs`, or `ABORTED` when `signal` aborts.
    *
    * @example
    * ```ts

@@ -53,7 +53,7 @@ export const QUEUE_OPTIONS: OptionNames<QueueOptions<unknown>> = { ...VALUE_OPTI
 
 /** The options of `compareExchange` on a priority queue. */
 interface ExchangeOptions extends CallOptions {
-  /** Default: the current priority. */
+  /** The entry gets this priority. By default it keeps its current one. */
   readonly priority?: number;
 }
 
@@ -61,7 +61,7 @@ const EXCHANGE_OPTIONS: OptionNames<ExchangeOptions> = { ...CALL_OPTIONS, priori
 
 /** The options of `entries`. */
 interface EntriesOptions extends ReadOptions {
-  /** Default `up`: the lowest priority first. */
+  /** With `up`, the default, the lowest priority comes first, and with `down` the highest. */
   readonly order?: 'up' | 'down';
 }
 
@@ -124,13 +124,13 @@ export class ReplicatedPriorityQueue<V> {
     return await this.#storedKey.change(this.#buildAdd(items), options, this.#trimSteps);
   }
 
-  /** Changes the priority of an existing key. */
+  /** Changes the priority of an existing key. For a missing key, nothing is written, and `changed` is false. */
   async updatePriority(key: Name, priority: number, options: CallOptions = {}): Promise<Changed> {
     const item = [this.#checkPriority(priority), this.#storedKey.member(key), null] as const;
     return await this.#storedKey.change(this.#buildAdd([item], IF_PRESENT), options);
   }
 
-  /** Changes the value of an existing key. */
+  /** Changes the value of an existing key. For a missing key, nothing is written, and `changed` is false. */
   async updateValue(key: Name, value: V, options: CallOptions = {}): Promise<Changed> {
     const encoded = this.#codec.toStored(value);
     const item = [
@@ -145,7 +145,7 @@ export class ReplicatedPriorityQueue<V> {
    * Writes `next` if the stored value equals `expected`; in both arguments, `undefined` means no entry. The priority is unchanged unless
    * `options.priority` is given. A new key needs a priority.
    *
-   * @returns the value that the key has now, which another caller may have written.
+   * @returns `{ exchanged, current, at }`. `current` is the value that the key has now, which another caller may have written.
    */
   async compareExchange(
     key: Name,
@@ -179,7 +179,7 @@ export class ReplicatedPriorityQueue<V> {
     }
   }
 
-  /** Deletes one entry, or several atomically. */
+  /** Deletes one entry, or several atomically. `changed` is false if none of them existed. */
   async delete(keys: Name | readonly Name[], options: CallOptions = {}): Promise<Changed> {
     const members = this.#storedKey.members(keys);
     if (members.length === 0) return await this.#storedKey.nothing(options);
@@ -198,12 +198,12 @@ export class ReplicatedPriorityQueue<V> {
     return this.#storedKey.clear(options);
   }
 
-  /** Removes and returns the entry with the lowest priority. */
+  /** Removes the entry with the lowest priority, and returns `{ value, at }`. `value` is the entry, or undefined if the queue is empty. */
   popMin(options: CallOptions = {}): Promise<Taken<QueueEntry<V>>> {
     return this.#pop('min', options);
   }
 
-  /** Removes and returns the entry with the highest priority. */
+  /** Removes the entry with the highest priority, and returns `{ value, at }`. `value` is the entry, or undefined if the queue is empty. */
   popMax(options: CallOptions = {}): Promise<Taken<QueueEntry<V>>> {
     return this.#pop('max', options);
   }
@@ -258,6 +258,7 @@ export class ReplicatedPriorityQueue<V> {
       yield this.#decodeAll(page, (decode) => [decode()]);
   }
 
+  /** Lets `for await` read the {@link entries}. */
   [Symbol.asyncIterator](): AsyncIterableIterator<QueueEntry<V>> {
     return this.entries();
   }

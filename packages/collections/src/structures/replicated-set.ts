@@ -16,6 +16,7 @@ import {
 } from '../keys/watch.ts';
 import type { EventStream } from '../waiting/iterators.ts';
 
+/** A value was added to the set, or deleted from it. */
 interface SetValueChange<T> extends Positioned {
   readonly type: 'add' | 'delete';
   readonly value: T;
@@ -45,7 +46,7 @@ export class ReplicatedSet<T = string> {
     return await this.#storedKey.change({ op: 'sadd', key: this.#storedKey.key, members }, options);
   }
 
-  /** Deletes one value, or several atomically. */
+  /** Deletes one value, or several atomically. `changed` is false if none of them existed. */
   async delete(values: T | readonly T[], options: CallOptions = {}): Promise<Changed> {
     const members = this.#toList(values).map((value) => this.#codec.encoded(value));
     if (members.length === 0) return await this.#storedKey.nothing(options);
@@ -68,7 +69,7 @@ export class ReplicatedSet<T = string> {
     return this.#storedKey.mirror('set', this.#membersQuery, this.#codec, options);
   }
 
-  /** Reads the local copy synchronously. The result may be stale. A client must call {@link mirror} first. */
+  /** Returns true if the local copy contains `value`. The result may be stale. A client must call {@link mirror} first. */
   peek(value: T): boolean {
     const found = this.#storedKey.peek({
       op: 'shas',
@@ -85,7 +86,7 @@ export class ReplicatedSet<T = string> {
     );
   }
 
-  /** Returns true if the other set contains every value of this set. Both sets are read from the same snapshot. */
+  /** Returns true if the set with the name `other` contains every value of this set. Both sets are read from the same snapshot. */
   async isSubsetOf(other: Name, options: ReadOptions = {}): Promise<boolean> {
     const keys = [this.#storedKey.key, toStored(other, 'the name of a set')];
     return (
@@ -104,6 +105,7 @@ export class ReplicatedSet<T = string> {
       yield this.#decodeAll(valuesOf(page), (read) => [read()]);
   }
 
+  /** Lets `for await` read the {@link values}. */
   [Symbol.asyncIterator](): AsyncIterableIterator<T> {
     return this.values();
   }

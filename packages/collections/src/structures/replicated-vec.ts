@@ -22,6 +22,7 @@ export interface Taken<V> {
   readonly value: V | undefined;
 }
 
+/** One or more writes have changed the vec. */
 interface VecSomeChange extends Positioned {
   readonly type: 'changed';
 }
@@ -68,12 +69,12 @@ export class ReplicatedVec<V> {
     );
   }
 
-  /** Removes and returns the last value. */
+  /** Removes the last value, and returns `{ value, at }`. `value` is undefined if the vec is empty. */
   pop(options: CallOptions = {}): Promise<Taken<V>> {
     return this.#pop('right', options);
   }
 
-  /** Removes and returns the first value. */
+  /** Removes the first value, and returns `{ value, at }`. `value` is undefined if the vec is empty. */
   popFront(options: CallOptions = {}): Promise<Taken<V>> {
     return this.#pop('left', options);
   }
@@ -91,7 +92,11 @@ export class ReplicatedVec<V> {
     return { at: at.index, changed: true };
   }
 
-  /** Removes and returns the value at the index. @throws SmaltiError `REJECTED` if there is no such index. */
+  /**
+   * Removes the value at the index, and returns it in `{ value, at }`.
+   *
+   * @throws SmaltiError `REJECTED` if there is no such index.
+   */
   async remove(index: number, options: CallOptions = {}): Promise<Taken<V>> {
     const place = this.#storedKey.whole('the index', index);
     const command = { op: 'splice', key: this.#storedKey.key, index: place, remove: 1, values: [] } as const;
@@ -109,7 +114,11 @@ export class ReplicatedVec<V> {
     return { at: at.index, changed: true };
   }
 
-  /** Swaps the values at two indices. */
+  /**
+   * Swaps the values at two indices.
+   *
+   * @throws SmaltiError `REJECTED` if either index does not exist.
+   */
   async swap(a: number, b: number, options: CallOptions = {}): Promise<Changed> {
     const places = { a: this.#storedKey.whole('the index', a), b: this.#storedKey.whole('the index', b) };
     const { at } = await this.#storedKey.execute(
@@ -180,6 +189,7 @@ export class ReplicatedVec<V> {
     );
   }
 
+  /** Lets `for await` read the {@link values}. */
   [Symbol.asyncIterator](): AsyncIterableIterator<V> {
     return this.values();
   }

@@ -19,7 +19,7 @@ export interface SubscribeOptions {
   readonly signal?: AbortSignal;
   /** How long to wait for the subscription to begin, in milliseconds. Default 15,000. */
   readonly timeoutMs?: number;
-  /** The oldest unread messages are dropped when they take more bytes than this. Default 8 MiB. */
+  /** When the unread messages take more bytes than this, the oldest are dropped, and the subscription yields `lagged`. Default 8 MiB. */
   readonly maxBytes?: number;
   /** Receives the error for each message that cannot be decoded, and the subscription skips that message. By default the error ends the loop. */
   readonly onError?: (error: SmaltiError) => void;
@@ -43,7 +43,13 @@ const MESSAGE_OVERHEAD_BYTES = 64;
 
 const LAGGED_EVENT = Object.freeze({ type: 'lagged' } as const);
 
-/** A channel for messages that are not stored. It is the Redis channel of the same name. */
+/**
+ * A topic carries messages that are not stored. A ticket needs `read` on its name to subscribe, and `write` to publish.
+ *
+ * It is the [Redis channel](docs/reference/redis-messages.md#publish-and-subscribe) of the same name, and has that channel's limits. It
+ * receives the messages of Lua scripts and `MULTI` in log order. A new subscription can receive the group's first such messages even if
+ * they just preceded it.
+ */
 export class Topic<T> {
   readonly #client: Backend;
   readonly #name: string;
@@ -64,6 +70,9 @@ export class Topic<T> {
   /**
    * Sends a message to the current subscribers, at most once, after the earlier writes and messages of this process. Resolves with the number
    * of subscribers on all connected nodes. Those subscribers have not necessarily received the message.
+   *
+   * A slow subscriber does not slow other processes' calls down. When a client moves to another node, its new messages can overtake those
+   * that the old node has not forwarded yet.
    *
    * @throws SmaltiError `REJECTED` during a rolling upgrade, `COMMAND_TOO_LARGE`, `ENCODING` or `BAD_OPTION`. On a client also `LINK_LOST`
    * with the outcome `unknown`, because a message is never sent twice.

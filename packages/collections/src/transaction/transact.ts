@@ -28,8 +28,8 @@ export interface Transacted {
   /** False if nothing was written: a condition in `if` failed, a job belonged to another worker, or there was nothing to write. */
   readonly applied: boolean;
   /**
-   * The ids of the jobs that an applied transaction has put, in call order, as `put` returns them. The field is absent if the transaction has put
-   * none.
+   * The ids of the jobs that an applied transaction has put, in call order, as `put` returns them. The field is absent if the transaction
+   * has put none. The ids do not exist before the commit, so to refer to a job from the same transaction, give it a `dedupKey`.
    */
   readonly jobIds?: readonly (string | null)[];
 }

@@ -48,7 +48,9 @@ export interface WorkerContext {
 
 /** One run of a scenario. Its functions may be destructured. */
 export interface Exploration<Node = Smalti> {
+  /** This seed determines the faults and all other randomness of the run. */
   readonly seed: number;
+  /** The cluster of this run. Its clock moves whenever the scenario waits. */
   readonly cluster: TestCluster<Node>;
   /** Calls `start` for each node now, and again whenever that node has restarted. If `start` throws or rejects, the seed fails. */
   onEachNode(start: (node: Node, context: WorkerContext) => unknown): void;
@@ -58,9 +60,18 @@ export interface Exploration<Node = Smalti> {
    */
   onEachClient(start: (client: ClientOf<Node>, context: WorkerContext) => unknown): void;
   /**
-   * Crashes and pauses processes and splits the network for `ms` virtual milliseconds, by default a minute. The pause of a holder of a
-   * lock or a job can last up to a minute longer. Resolves when all processes run again, and a majority follows a leader. The leases of
-   * crashed holders may not have ended by then.
+   * Injects faults for `ms` virtual milliseconds, by default a minute. Resolves when all processes run again, and a majority follows a
+   * leader. The leases of crashed holders may not have ended by then.
+   *
+   * - Crashes, pauses, partitions and cuts of single links begin at random times, and each lasts up to 45 seconds. Several processes can be
+   *   down at once.
+   * - Some crashes happen just before a write, or between its commit and its result, so they also interrupt a handler that takes no time.
+   * - A process that holds a lock or a job can be paused at any sleep, read or write, until 5 to 25 seconds after its lease has ended. Such
+   *   a pause ends at most a minute after `ms`, so pass an `ms` above your longest lease.
+   * - No fault begins while a retried job is close to the dead-letter queue, so healthy jobs with the default limits stay out of it.
+   *
+   * To read or write meanwhile, use a client from `cluster.connect()`, and await this promise afterwards. Such a client never crashes, and
+   * is paused only while it holds a lock or a job.
    */
   injectFaults(ms?: number): Promise<void>;
   /** Adds a line to the timeline. */
@@ -100,6 +111,7 @@ const MAX_CLIENTS = 100;
 /** The error of {@link explore}. Its `cause` is what the scenario or a worker threw. */
 export class ExploreError extends Error {
   override readonly name = 'ExploreError';
+  /** This seed has failed. Pass `seeds: [seed]` to replay it. */
   readonly seed: number;
   /** The faults, elections, grants of locks, warnings and notes of the run, each with its virtual time. */
   readonly timeline: readonly string[];
@@ -135,6 +147,12 @@ export function explore<Command, Query, Result>(
 /**
  * Runs a scenario once for each seed, each time on a new test cluster. The seed determines the faults and everything that the cluster does,
  * so a run replays exactly, unless the scenario uses real time, randomness or I/O. The clock moves whenever the scenario waits.
+ *
+ * A replay needs the same version of Smalti, and plugins that keep no data from earlier runs, as a shared archive does. If no run calls
+ * `injectFaults`, the call fails with `BAD_OPTION`.
+ *
+ * With a custom machine that has snapshots, `explore` takes a checkpoint after the scenario, and fails the seed if the running replicas
+ * differ in their state or in the stored results of commands. That comparison needs a leader.
  *
  * @throws ExploreError for the first seed whose scenario or worker throws, or whose replicas of a custom machine differ at the end; or SmaltiError `BAD_OPTION`.
  */

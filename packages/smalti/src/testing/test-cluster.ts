@@ -25,12 +25,30 @@ export interface TestClusterOptions
   readonly seed?: number | string;
   /** The wall clock at the start. Default: `Date.now()`. */
   readonly now?: number | Date;
-  /** Whether the clock skips the time in which the cluster is idle. Expiries, jobs and timeouts keep their times. Default true. */
+  /**
+   * By default the clock skips the time in which nothing is due. Expiries, delayed jobs, schedules, the tasks of a service, timeouts and
+   * `sleep` keep their times to within a fraction of a second, and locks and jobs stay held. About a minute around each event is simulated
+   * in full, or two while a node is down. An hour that is simulated in full costs about two seconds. Nothing is skipped while:
+   *
+   * - a process is paused, a partition or a cut separates running hosts, or a running node has no leader;
+   * - a read or a write is waiting, for example that of a client whose only node is down;
+   * - a lock or a job has not been renewed since the last event. So the lease of a crashed holder runs out in full, and a lock with a TTL
+   *   of an hour costs 20 simulated minutes after each event;
+   * - processes declare one schedule differently;
+   * - the cluster runs a hand-written state machine that has `timeJumped`.
+   *
+   * A periodic checkpoint that falls into a skip is taken at its end, and `heardMs` and `ageMs` in a status do not count skipped time. To
+   * test those, pass `false`.
+   */
   readonly skipIdleTime?: boolean;
   /**
    * The plugins of every node. They must not wait for real I/O or timers. All nodes share an instance, so give a strategy that has state
    * as a function. A discovery plugin returns the names of the nodes as their addresses, and with it an even number of nodes
    * includes a learner.
+   *
+   * A node uses a strategy when it lags by more than `limits.windowBytes`. An archive should keep its objects in memory. `logStore`,
+   * `checkpointStore` and `transport` are refused, because stores work on real files and the network is simulated. Test those with
+   * `@smalti/compliance`.
    */
   readonly plugins?: Omit<Plugins, 'logStore' | 'checkpointStore' | 'transport'>;
 }
@@ -303,7 +321,10 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
     );
   }
 
-  /** Kills a node or a client as a power loss would. A node keeps its acknowledged writes. Locks and jobs stay held until their leases end. */
+  /**
+   * Kills a node or a client as a power loss would. A node keeps its acknowledged writes. Locks and jobs stay held until their leases end.
+   * The pending calls of the process never settle.
+   */
   crash(id: string): void {
     this.#findHost(id).crash();
     this.#time.wake();
@@ -311,8 +332,9 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
 
   /**
    * Freezes a node or a client as SIGSTOP or a long garbage collection would, for `ms` virtual milliseconds or until {@link resume}. Its
-   * connections stay open, while its timers, messages and calls wait, as does {@link sleep} in its handlers. It does not notice that
-   * its leases run out. This method does not move the clock, and neither do the waiting calls of a process that is paused without `ms`.
+   * connections stay open, while its timers, messages and calls wait, as does {@link sleep} in its handlers. It does not notice that its
+   * leases run out. This method does not move the clock, and neither do the waiting calls of a process that is paused without `ms`. So
+   * resume such a process before you await its calls or its `close()`. `crash` and `restart` also end a pause.
    *
    * @throws SmaltiError `BAD_OPTION`, or `STOPPED` if the process is down.
    */
@@ -379,7 +401,10 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
     this.#time.simulation.network.heal();
   }
 
-  /** Stops all nodes and clients at once, without draining their locks and jobs. Their workers, schedules, elections and watches end. */
+  /**
+   * Stops all nodes and clients at once, without draining their locks and jobs. The promises of `work`, `schedule` and `elect` resolve, and
+   * watches and subscriptions end, also those of crashed processes. Other pending calls never settle.
+   */
   async close(): Promise<void> {
     for (const host of [...this.#clients, ...this.#nodes]) host.crash();
     this.#hosts.loops.close();
@@ -387,6 +412,7 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
     for (const node of this.#nodes) await node.machine.dispose();
   }
 
+  /** Calls {@link close} at the end of an `await using` block. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
   }

@@ -88,7 +88,7 @@ export const PROMISES = {
     subject: 'Availability',
     text: '`close()` ends, with or without a majority.',
     conditions:
-      'Without a majority it can take [about four seconds longer](opening.md#how-long-close-takes) than its `timeoutMs`. A member that is ephemeral or hands over its vote can wait [up to a minute](members.md#scaling-down) more.',
+      'Without a majority it can take [about four seconds longer](../api/smalti.md#closeoptionstimeoutms) than its `timeoutMs`. A member that is ephemeral or hands over its vote can wait [up to a minute](members.md#scaling-down) more.',
   },
   'close-drains': {
     subject: 'Availability',
@@ -331,7 +331,7 @@ export const PROMISES = {
   'clients-keep-trying': {
     subject: 'Clients and tickets',
     text: 'A client gives up only when the nodes have refused every attempt.',
-    conditions: '[The time](client.md#when-a-client-gives-up) depends on the refusal.',
+    conditions: '[The time](../api/client.md#smalticlientfailed) depends on the refusal.',
   },
   'tickets-expire': {
     subject: 'Clients and tickets',

@@ -43,7 +43,10 @@ export interface BatchStatus {
   readonly createdAt: Date;
   /** The number of members: the sum of the next three fields. */
   readonly total: number;
-  /** The members that are waiting, delayed or running. */
+  /**
+   * The members that are waiting, delayed or running. The members of a destroyed queue count here until the following log entries have
+   * failed them.
+   */
   readonly unfinished: number;
   readonly completed: number;
   /** The members that have died, were cancelled or drained, or were destroyed with their queue. */
@@ -85,8 +88,20 @@ const DEFAULT_KEEP_MS = 7 * 86_400_000;
 /** The handles that `job.batch` has returned. */
 const ownBatchHandles = new WeakSet<Batch>();
 
-/** A named group of jobs from any queues, for which other jobs can wait. `R` is the type of the members' results. */
+/**
+ * A named group of jobs from any queues, for which other jobs can wait. `R` is the type of the members' results.
+ *
+ * A job is in at most one batch, and waits for at most one. Jobs refer to one *run* of the batch, and a name stands for its newest run. A
+ * run ends when a held job has stopped waiting for it and no member is unfinished, or when you cancel it.
+ *
+ * A run is kept while a live or dead job refers to it, and then for an hour. A run from {@link open} instead awaits its held job for
+ * `keepMs`.
+ *
+ * A run keeps its members' results as JSON: up to 1 MiB each, and 64 MiB in all. A run to which no job refers loses them when you cancel
+ * it, or when [memory is short](docs/reference/memory.md).
+ */
 export class Batch<R = unknown> {
+  /** All runs of the batch share this name, which has up to 256 bytes. */
   readonly name: string;
   /** The run to which this handle refers; undefined if it follows the newest run. */
   readonly run: number | undefined;
@@ -170,8 +185,9 @@ export class Batch<R = unknown> {
 
   /**
    * Cancels the jobs that wait for the batch, and its waiting and delayed members. A large batch takes many log entries, to each of which
-   * `timeoutMs` applies, and workers go on meanwhile. The run accepts no more members, but the batches for which its members wait
-   * are not cancelled. A run without live or dead jobs drops its results.
+   * `timeoutMs` applies, and workers go on meanwhile. The run accepts no more members, but the batches for which its members wait are not
+   * cancelled. A run without live or dead jobs drops its results. Cancelling is final. With `running: true`, it includes the running
+   * members.
    */
   async cancel(options: CancelOptions = {}): Promise<BatchCancelled> {
     const { running, call } = readCancelOptions(this.#storedKey.where, options);

@@ -22,7 +22,7 @@ export type { JobState };
 export interface FailedAttempt {
   readonly attempt: number;
   readonly failedAt: Date;
-  /** The start of the error's name and message. */
+  /** The first 500 bytes of the error's name and message. */
   readonly reason: string;
 }
 

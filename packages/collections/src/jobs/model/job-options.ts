@@ -18,7 +18,10 @@ import type { JobTelemetry } from './tracing.ts';
 export interface Backoff {
   /** The delay after the first failure, in milliseconds. It doubles with each further failure, up to `maxDelayMs`. */
   readonly delayMs: number;
-  /** The delay stops doubling here. With `Infinity` it never stops. Default: five minutes, and at least `delayMs`. */
+  /**
+   * The delay stops doubling here. With `Infinity` it never stops. Default: five minutes, and at least `delayMs`. A warning is logged if
+   * the default stops the doubling before the last attempt.
+   */
   readonly maxDelayMs?: number;
   /** Each delay is shortened by a random amount of up to this fraction, from 0 to 1. Default 0. */
   readonly jitter?: number;
@@ -30,9 +33,9 @@ export interface Backoff {
  */
 export interface JobOptions {
   /**
-   * A worker keeps a job for this many milliseconds without extending the lease; after that another worker can take it. `work` extends
-   * the lease for as long as the handler runs. If both the producer and the worker set this option, the longer lease applies. Default
-   * 30,000.
+   * A worker keeps a job for this many milliseconds, at least 100, without extending the lease; after that another worker can take it.
+   * `work` extends the lease for as long as the handler runs. If both the producer and the worker set this option, the longer lease
+   * applies. Default 30,000.
    */
   readonly leaseMs?: number;
   /** A job moves to the dead-letter queue when it has failed this often. Lost leases and shutdowns do not count. Default 5. */
@@ -44,17 +47,25 @@ export interface JobOptions {
   readonly maxLostLeases?: number;
   /** The delay before `work` retries a failed job: a fixed number of milliseconds, or an exponential backoff. Default: the worker's `retryMs`. */
   readonly backoff?: number | Backoff;
-  /** An attempt in `work` fails if it takes longer than this many milliseconds, and `job.signal` aborts. Default: no limit. */
+  /**
+   * An attempt in `work` may take this many milliseconds. Then `job.signal` aborts, and the attempt fails when the handler returns, or one
+   * lease later at most. Default: no limit.
+   *
+   * Smalti cannot stop a handler that ignores its signal or blocks the event loop. Its attempt fails too, and
+   * {@link WorkOptions.onTimeLimit} decides whether it keeps its slot.
+   */
   readonly timeLimitMs?: number;
 }
 
 /** The options that only a producer sets, on its queue or on `put`. */
 export interface ProducerOptions {
-  /** Jobs with a higher priority are taken first, from 0 to 1,023. Default 0. */
+  /** Jobs with a higher priority are always taken first, so they can starve lower ones. The range is 0 to 1,023. Default 0. */
   readonly priority?: number;
   /**
    * The job's outcome is retained for this many milliseconds after the job has completed or was cancelled. `WorkQueue.result` works only
    * if the outcome is retained. Default 0.
+   *
+   * A queue retains at most 100,000 results and 64 MiB. Beyond that, those that expire first are dropped.
    */
   readonly keepResultMs?: number;
 }
@@ -98,7 +109,13 @@ export const PRODUCER_OPTIONS = optionsSetBy('producer') as OptionNames<Producer
 
 /** The options of a job queue. */
 export interface WorkQueueOptions<V> extends ValueOptions<V>, JobOptions, ProducerOptions {
-  /** The module `@opentelemetry/api`. Jobs then carry the trace context of their `put`, and `work` runs each attempt in a span below it. */
+  /**
+   * The module `@opentelemetry/api`. Jobs then carry the trace context of their `put`, and `work` runs each attempt in a span below it.
+   *
+   * The stored context includes baggage. If it exceeds 1 KiB, only `traceparent` is stored. The consumer span is named `process <queue>`,
+   * and is an error if the attempt fails, times out or loses its lease. After `take`, pass {@link Job.traceContext} to
+   * `propagation.extract` yourself.
+   */
   readonly telemetry?: JobTelemetry;
 }
 
@@ -119,19 +136,38 @@ export interface PutOptions<V = unknown> extends CallOptions, JobOptions, Produc
   /** The jobs can be taken from this date on: a `Date`, milliseconds since 1970, or an ISO text with a time zone. A past date means now. */
   readonly runAt?: Date | number | string;
   /**
-   * The job is due this many milliseconds after the last put with its `dedupKey`, and has the value and options of that put. It holds the
-   * key until it starts, so a put during a run adds another job.
+   * The job is due this many milliseconds after the last put with its `dedupKey`. It has the value and options of that put, and keeps its
+   * id. The key is held as with `dedupUntil: 'started'`, so a put during a run leads to one more run.
    */
   readonly debounceMs?: number;
-  /** Jobs with the same key, such as a tenant, run one at a time and in order. The queue's `keyConcurrency` allows more at a time. */
+  /**
+   * Jobs with the same key, such as a tenant, run one at a time and in order. The queue's `keyConcurrency` allows more at a time.
+   *
+   * A job keeps its turn through backoff and lost leases, until it completes, dies or is cancelled. A job with `delayMs` joins the line at
+   * the first take after it is due. Priorities do not reorder a key's jobs. Keys take turns, so a key with a million jobs delays another
+   * key's job by at most `keyConcurrency` starts.
+   */
   readonly key?: JobKey<V>;
-  /** The job is not added while another job holds the same deduplication key. A `putAll` of several values needs a function. */
+  /**
+   * The job is not added while another job holds the same deduplication key. A `putAll` of several values needs a function. A key that
+   * looks accidental, such as `user:undefined`, is logged.
+   */
   readonly dedupKey?: JobKey<V>;
   /**
-   * A job holds its deduplication key until it has `finished` (completed, died or was cancelled), until it has `started`, or for a
-   * number of milliseconds whatever happens to the job. Default `finished`.
+   * Decides how long a job holds its deduplication key. A dead job that is requeued takes its key back, unless it had `afterMs`.
+   *
+   * - With `finished`, the default, the key is held until the job completes, dies or is cancelled. So each key has at most one live job.
+   * - With `started`, it is held until a worker takes the job. Use this for a job that must run again if its data changes meanwhile. The
+   *   next job waits until the started one has finished, and only then joins the line of its `key`.
+   * - Use `{ afterMs }` for throttling, and for repeating a `put` whose outcome is unknown.
    */
-  readonly dedupUntil?: 'finished' | 'started' | { readonly afterMs: number };
+  readonly dedupUntil?:
+    | 'finished'
+    | 'started'
+    | {
+        /** The key is held for this many milliseconds, rounded up to a second, whatever happens to the job. */
+        readonly afterMs: number;
+      };
   /**
    * Makes the jobs members of a batch. A handle from `batch.open()` selects its run, and the put is refused if that run is cancelled or
    * removed. `job.batch` selects that job's run, and adds nothing if it is cancelled.
@@ -149,13 +185,32 @@ export interface PutOptions<V = unknown> extends CallOptions, JobOptions, Produc
    * Holds the jobs until this batch has no unfinished member. Put the members first, or in the same transaction. A name selects the newest
    * run, even if it has ended. A run from `batch.open()` refuses the put once it is cancelled, also as `job.batch`: a member that puts the
    * held job should check `cancelled` in the status first, or its attempts fail.
+   *
+   * A held job is `delayed`, so it does not count in `waiting` or `oldestWaitingAt`, and `cancel` and `drain` remove it. Its `delayMs`
+   * counts from the put. A job cannot wait for its own batch, but longer cycles are not detected.
+   *
+   * A release is final. The job then joins its queue, and the line of its `key`. The group releases up to 1,000 jobs in each log entry,
+   * also while memory is full.
    */
   readonly after?: string | Batch | undefined;
-  /** If a member of `after` has failed, the held jobs `die` too, or `run` anyway. Default `die`. */
+  /**
+   * If a member of `after` has failed, the held jobs `die` too, or `run` anyway. Default `die`.
+   *
+   * A dead job that is requeued is held again by the same run. A cancelled member, or a dead one that was removed, counts as failed for
+   * good. In that case, put the held job again with `onBatchFailure: 'run'` and `after: smalti.batch(name, { run: status.afterRun })`, or
+   * repeat the work in a new run.
+   */
   readonly onBatchFailure?: 'die' | 'run';
-  /** A job dies if no worker has taken it this many milliseconds after the put. Default: no deadline. */
+  /**
+   * A job dies if no worker has taken it this many milliseconds after the put, also with `runAt`. If the deadline would pass before the job
+   * is due, the put is refused or logs a warning. Default: no deadline.
+   *
+   * A job has started once a worker has taken it, even if that worker gives it back, so a deadline does not limit retries. Requeuing a dead
+   * job clears its deadline. A late job never starts, and dies also if it is held or its queue is paused. The group notices that within 250
+   * ms, and moves up to 1,000 jobs to the dead-letter queue in each log entry.
+   */
   readonly startWithinMs?: number;
-  /** A job dies if no worker has taken it before this date, which has the forms of `runAt`. Default: no deadline. */
+  /** Sets a deadline like {@link startWithinMs}, but as a date in one of the forms of `runAt`. Default: no deadline. */
   readonly startBy?: Date | number | string;
 }
 

@@ -10,17 +10,38 @@ import { warnOfTimestamp } from './ineffective-options.ts';
 import { isVersionError } from './job-error.ts';
 import { MAX_COUNT, parseMs, RESEND_DELAY_MS } from './job-options.ts';
 
-/** Limits that apply to all workers of a queue together. They are stored in the group, and a limit that is not given keeps its value. */
+/**
+ * Limits that apply to all workers of a queue together. They are stored in the group, and a limit that is not given keeps its value. `work`
+ * and `configure` both set them, and the last call wins.
+ *
+ * The limits count leases. A handler that goes on after it has lost its lease, or for a lease beyond its time limit, can overlap the next
+ * job of its key.
+ */
 export interface QueueLimits {
-  /** At most `limit` jobs start within any `windowMs`. `false` removes the limit. */
+  /**
+   * At most `limit` attempts start within any `windowMs`. `false` removes the limit. A new rate counts only the starts that were within the
+   * old window, so a longer window can begin with a burst; `pause({ forMs })` avoids that.
+   */
   readonly rateLimit?: RateLimit | false;
-  /** How many jobs with the same `key` run at a time. Initially 1, which also keeps them in order. */
+  /**
+   * How many jobs with the same `key` run at a time. Initially 1, which also keeps them in order. A new value applies from a key's next
+   * start. After the value is lowered, the jobs that were ready may start out of order.
+   */
   readonly keyConcurrency?: number;
-  /** How many jobs of the queue run at a time. `false` removes the limit. */
+  /** How many jobs of the queue run at a time. `false` removes the limit. A free slot goes to the highest priority. */
   readonly queueConcurrency?: number | false;
-  /** At most `limit` jobs with the same `key` start within any `windowMs`. `false` removes the limit. */
+  /**
+   * At most `limit` jobs with the same `key` start within any `windowMs`. `false` removes the limit. Jobs without a key are not limited,
+   * and a throttled key does not hold up the others. Each start takes about 200 bytes until it leaves the window.
+   *
+   * A job that waits for its key's rate counts as `delayed`, and the key's later jobs as `waiting`. A new rate applies from a key's next
+   * start, so such a job stays delayed until the old rate allows it; `retry(id)` applies the new rate to it.
+   */
   readonly keyRateLimit?: RateLimit | false;
-  /** Dead jobs beyond these limits are deleted, oldest first. `false` removes the limits, so that all are retained. */
+  /**
+   * Dead jobs beyond these limits are deleted, oldest first. `false` removes the limits, so that all are retained. That is the initial
+   * setting.
+   */
   readonly keepDead?: DeadJobRetention | false;
 }
 
@@ -35,7 +56,9 @@ export interface QueueLimitStats {
 
 /** How long dead jobs are retained, and how many. A limit that is left out does not apply. */
 export interface DeadJobRetention {
+  /** A job is deleted when it has been dead for this many milliseconds. */
   readonly maxAgeMs?: number;
+  /** The queue retains at most this many dead jobs. */
   readonly maxJobs?: number;
 }
 

@@ -15,8 +15,13 @@ import type { QueueLimitStats } from './queue-settings.ts';
 /** The numbers of a queue's jobs in each state, and its settings. */
 export interface QueueStats extends QueueLimitStats {
   readonly name: string;
-  /** The number of jobs that are due, including those that wait for another job, and those whose lease has expired. */
+  /**
+   * The number of jobs that are due, including those that wait for an earlier job of their `key` or `dedupKey`, and those whose lease has
+   * expired. A job is counted within 250 ms, also in an idle group without workers, so this number can start workers that were scaled to
+   * zero.
+   */
   readonly waiting: number;
+  /** The number of jobs that wait for their due time, for a retry, for the rate of their key or for a batch. */
   readonly delayed: number;
   readonly running: number;
   readonly dead: number;

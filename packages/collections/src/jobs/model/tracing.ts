@@ -10,13 +10,23 @@ export type TraceContext = Readonly<Record<string, string>>;
 
 /** The part of the module `@opentelemetry/api` that a queue uses. Pass the result of `import * as api from '@opentelemetry/api'`. */
 export interface JobTelemetry {
+  /** A worker extracts the producer's headers into this empty context. */
   readonly ROOT_CONTEXT: object;
-  readonly context: { active(): object };
+  /** A producer reads its current context from this API. */
+  readonly context: {
+    /** Returns the context that `put` stores with its jobs. */
+    active(): object;
+  };
+  /** This API converts between a context and the headers that a job stores. */
   readonly propagation: {
+    /** Writes the headers of `context` into `carrier`. */
     inject(context: object, carrier: Record<string, string>): void;
+    /** Returns `context` with the headers of `carrier` added. */
     extract(context: object, carrier: TraceContext): object;
   };
+  /** A worker gets its tracer from this API. */
   readonly trace: {
+    /** Returns the tracer that starts a span for each attempt. */
     getTracer(name: string): {
       startActiveSpan(
         name: string,

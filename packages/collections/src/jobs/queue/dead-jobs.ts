@@ -28,7 +28,10 @@ export interface DeadJob<V> {
 
 const JOBS_PER_PAGE = 100;
 
-/** The dead-letter queue of a job queue. Dead jobs stay until they are removed or requeued. */
+/**
+ * The dead-letter queue holds the dead jobs of a job queue. They stay in memory until they are removed or requeued, or until
+ * {@link QueueLimits.keepDead} deletes them.
+ */
 export class DeadJobs<V> {
   readonly #storedKey: StoredKey;
   readonly #codec: Values<V>;
@@ -69,12 +72,14 @@ export class DeadJobs<V> {
     }
   }
 
+  /** Lets `for await` read the {@link values}. */
   [Symbol.asyncIterator](): AsyncIterableIterator<DeadJob<V>> {
     return this.values();
   }
 
   /**
-   * Requeues jobs, with their failures and lost leases reset to 0. A job stays dead while another job holds its `dedupKey`.
+   * Requeues jobs, with their failures and lost leases reset to 0. A job stays dead while another job holds its `dedupKey`. `changed` is
+   * false if no job was requeued.
    *
    * @example
    * ```ts

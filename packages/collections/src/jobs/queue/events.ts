@@ -19,7 +19,10 @@ import { hasVersion5 } from '../model/queue-state.ts';
  */
 export interface JobEvent {
   readonly type: JobEventView['type'];
-  /** The event's sequence number. Pass it as `after` to resume after this event, in any process. */
+  /**
+   * The event's sequence number. Pass it as `after` to resume after this event, in any process. The numbers name no cluster, so discard
+   * stored ones after a restore or `destroy`.
+   */
   readonly sequence: number;
   readonly id: string;
   readonly attempt: number;

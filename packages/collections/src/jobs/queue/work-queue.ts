@@ -65,6 +65,9 @@ const JOBS_PER_PAGE = 100;
 /**
  * A job queue that all processes share. Jobs are taken by priority and then oldest first, and run at least once, so handlers should be
  * idempotent. `V` is the type of a job's data, and `R` that of its result.
+ *
+ * A ticket with the grant `put` allows `put`, `putAll`, `status`, `result`, `size` and `stats`. The other calls need `work`. An option that
+ * has no effect where it is given, such as `timeLimitMs` with `take`, is logged once for each queue.
  */
 export class WorkQueue<V, R = unknown> {
   /** The dead-letter queue. */
@@ -101,7 +104,7 @@ export class WorkQueue<V, R = unknown> {
   }
 
   /**
-   * Adds one job, and returns its id.
+   * Adds one job, and returns `{ id, changed, at }`. If another job holds the `dedupKey`, `changed` is false, and `id` is that job's.
    *
    * @example
    * ```ts
@@ -116,7 +119,13 @@ export class WorkQueue<V, R = unknown> {
     return { at, changed, id: ids?.[0] ?? null };
   }
 
-  /** Adds all the jobs atomically, in order. With `batch`, an empty list creates the batch too. */
+  /**
+   * Adds all the jobs atomically, in order, and returns `{ ids, duplicates, changed, at }`. With `batch`, an empty list creates the batch
+   * too.
+   *
+   * One call adds at most 10,000 jobs with `batch`, `after` or a deadline. A transaction can add about 12,000 of those in several calls, or
+   * 7,000 with `put`, which is its [work limit](docs/reference/redis-limits.md#large-writes).
+   */
   async putAll(values: Iterable<V>, options: PutOptions<V> = {}): Promise<PutAllResult> {
     const read = this.#storedKey.options(options, PUT_OPTIONS);
     const all = this.#codec.toArray(values);
@@ -131,7 +140,8 @@ export class WorkQueue<V, R = unknown> {
 
   /**
    * Runs `work` for each job, until the signal aborts or `close()` is called, and resolves when the running jobs have ended. A job is
-   * acknowledged when `work` resolves. If `work` throws, the job is retried later, and after its last attempt moves to the dead-letter queue.
+   * acknowledged when `work` resolves. If `work` throws, the job is retried later, and after its last attempt moves to the dead-letter
+   * queue. [Failures](docs/reference/jobs.md#failures) describes outages and crashes.
    *
    * @example
    * ```ts
@@ -160,7 +170,8 @@ export class WorkQueue<V, R = unknown> {
 
   /**
    * Takes a job that the caller then ends itself, with {@link Job.done} or {@link Job.retry}; `close()` waits until the job has ended.
-   * `take` waits until there is a job, or returns undefined after `timeoutMs`.
+   * `take` waits until there is a job, or returns undefined after `timeoutMs`. Such a job has no time limit and no backoff, and the caller
+   * renews its lease with {@link Job.extend}.
    *
    * @example
    * ```ts
@@ -249,6 +260,12 @@ export class WorkQueue<V, R = unknown> {
   /**
    * Waits until a job has completed, and returns what its handler returned. The job must have been put with `keepResultMs`.
    *
+   * If no result can come, the error's `details.reason` is one of these:
+   *
+   * - `dead`, `cancelled` or `not-found`;
+   * - `not-retained`, if the job has no `keepResultMs`. Once such a job has ended, it is `not-found`;
+   * - `result-dropped`, if the result was too large or not JSON, or memory was full.
+   *
    * @example
    * ```ts
    * import type { Collections } from '@smalti/collections';
@@ -275,27 +292,35 @@ export class WorkQueue<V, R = unknown> {
    * Removes a waiting or delayed job. `changed` is false for a job in any other state, unless it is running and `running` is set: then
    * `job.signal` aborts, and the job ends as cancelled unless its handler completes it. Its `dedupKey` is free at once, and the key's next job waits
    * for that handler. Neither applies to a key that is held for `afterMs`.
+   *
+   * A running job keeps its slot until its handler ends. `{ dedupKey }` cancels both the job that holds that key and the started one that
+   * has released it.
    */
   cancel(id: JobReference, options: CancelOptions = {}): Promise<Changed> {
     return cancel(this.#storedKey, id, options);
   }
 
   /**
-   * Cancels all jobs that are waiting or delayed at the time of the call, newest first. A large queue takes many log entries, to each of which
-   * `timeoutMs` applies, and workers go on meanwhile.
+   * Cancels all jobs that are waiting or delayed at the time of the call, newest first, and returns their number as `removed`. Each log
+   * entry cancels up to 1,000 jobs. `timeoutMs` applies to each entry, and workers go on meanwhile.
    */
   drain(options: CallOptions = {}): Promise<Drained> {
     return drain(this.#storedKey, options);
   }
 
-  /** Deletes the queue at once, with all its jobs, results, events, settings and schedules. Running jobs lose their leases. */
+  /**
+   * Deletes the queue at once, with all its jobs, results, events, settings and schedules. Running jobs lose their leases. Their `signal`
+   * reports that at the next renewal. Readers of events get `lagged`, and go on. Stop the workers first, because they store their limits
+   * only when they start.
+   */
   destroy(options: CallOptions = {}): Promise<Changed> {
     return this.#storedKey.change({ op: 'deletequeue', name: this.#storedKey.key }, options);
   }
 
   /**
-   * Makes a delayed job due now, or requeues a dead job with its attempts reset. `changed` is false for a job in any other state, and for a dead
-   * job whose `dedupKey` another job holds.
+   * Makes a delayed job due now, or requeues a dead job with its attempts reset. `changed` is false for a job in any other state, and for a
+   * dead job whose `dedupKey` another job holds. The call does not bypass `keyRateLimit`, and does not release a job that waits for a
+   * batch.
    */
   async retry(id: string | null, options: CallOptions = {}): Promise<Changed> {
     return await this.#storedKey.change(
@@ -314,7 +339,7 @@ export class WorkQueue<V, R = unknown> {
     return pause(this.#storedKey, options);
   }
 
-  /** Lets workers take jobs again. */
+  /** Lets workers take jobs again. It also ends a pause with `forMs`. */
   resume(options: CallOptions = {}): Promise<Changed> {
     return configure(this.#storedKey, [configureCommand(this.#storedKey, {}, false)], options);
   }
@@ -329,7 +354,8 @@ export class WorkQueue<V, R = unknown> {
 
   /**
    * Yields an event whenever a job of any process completes, fails, dies or is cancelled. The call turns recording on with a write, and
-   * `ready` resolves once that is applied. The queue then retains its last 10,000 events. After `configure({ events: false })`, the loop yields nothing.
+   * `ready` resolves once that is applied. The queue then retains its last 10,000 events. After `configure({ events: false })`, the loop
+   * yields nothing. Events arrive in order, and a reader that falls behind the retained ones gets a `lagged` event.
    *
    * @example
    * ```ts

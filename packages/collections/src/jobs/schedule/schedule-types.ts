@@ -3,28 +3,58 @@ import type { Name } from '../../calls/stored-text.ts';
 import type { JobOptions, ProducerOptions } from '../model/job-options.ts';
 import type { WorkOptions } from '../worker/worker.ts';
 
-/** A fixed interval, which takes the place of a cron expression. The occurrences are at `startAt + n × everyMs`. */
+/**
+ * A fixed interval, which takes the place of a cron expression. The occurrences are at `startAt + n × everyMs`. They do not depend on how
+ * long the runs take. An interval has no `timeZone`, and ignores daylight-saving time.
+ *
+ * Listings show it as the `expression` `@every 90m` or `@every 14d from 2027-01-04T09:00:00.000Z`. You can pass such a text too, with one
+ * of the units `ms`, `s`, `m`, `h` and `d`.
+ */
 export interface Interval {
   /** The milliseconds between two occurrences, from one second to 3,650 days. */
   readonly everyMs: number;
   /**
-   * The first occurrence: a `Date`, milliseconds since 1970, or an ISO text with a time zone. By default, the interval is counted from when
-   * the group first stores it, and the first run is one interval later.
+   * The first occurrence: a `Date`, milliseconds since 1970, or an ISO text with a time zone. For an offset from 1970, pass a `Date`.
+   * Occurrences before the schedule's creation do not run; to run at once, call `runSchedule` or `runNow`. After a
+   * [change](docs/reference/schedules.md#changing-a-schedule), only an overdue run of the old declaration can precede the start.
+   *
+   * By default, the interval counts from when the group first stores it, and first runs one interval later. Restarts, pauses and changes
+   * that name no start keep counting from the previous start, also with another `everyMs`. Deleting the schedule, or changing it to a cron
+   * expression, forgets the start.
    */
   readonly startAt?: Date | number | string | undefined;
 }
 
 /** The options that decide which occurrences of a schedule get a job. */
 export interface TimingOptions {
-  /** An IANA time zone, such as `Europe/Berlin`. Default `UTC`. */
+  /**
+   * An IANA time zone, such as `Europe/Berlin`. Default `UTC`. An abbreviation such as `BST` is ambiguous, and logs a warning. See also
+   * [daylight-saving time](docs/reference/schedules.md#daylight-saving-time).
+   */
   readonly timeZone?: string;
-  /** An occurrence counts as missed if it could not be enqueued within this many milliseconds. Default 60,000. */
+  /**
+   * An occurrence counts as missed if it could not be enqueued within this many milliseconds. Default 60,000. The minimum is 1,000.
+   *
+   * A declared schedule is down while none of its processes runs, and a stored one while the group has no leader. Afterwards, each
+   * occurrence of the last `graceMs` gets its own job.
+   */
   readonly graceMs?: number;
-  /** How missed occurrences are handled: `once` runs a single job for all of them, and `skip` runs none. Default `once`. */
+  /**
+   * How missed occurrences are handled: `once` runs a single job for all of them, and `skip` runs none. Default `once`. A warning reports
+   * the occurrences that get no job of their own. A job that was enqueued on time runs however long it has waited; `overlap` limits that.
+   */
   readonly missed?: 'once' | 'skip';
   /**
-   * How an occurrence is handled while an earlier run has not ended, for example because the queue is paused. With `queue`, its job waits
-   * for its turn. With `skip`, it gets no job. With `latest`, its job replaces those that have not started. Default `queue`.
+   * Decides about an occurrence while an earlier run has not ended, because that run outlasts the period, waits for a retry, or its queue
+   * is paused or has no worker. Runs themselves overlap only if a handler outlives its lease or ignores its time limit.
+   *
+   * - With `queue`, the default, the job waits in order, so all occurrences run after a long pause. A warning is logged when three runs
+   *   have piled up, except while the schedule catches up.
+   * - With `skip`, the occurrence gets no job, so the first one runs after a long pause.
+   * - With `latest`, the job replaces those that have had no attempt, so the last one runs.
+   *
+   * A run that was requested or requeued by hand is never skipped or replaced. A process logs a declared schedule's skipped or piled-up
+   * runs once, and again only after ten minutes without any, or when the pile has grown tenfold.
    */
   readonly overlap?: 'queue' | 'skip' | 'latest';
 }
@@ -66,17 +96,17 @@ export interface RecentRun {
   readonly jobId?: string;
   /** The first 100 bytes of the reason why the job died. For skipped occurrences, it is `missed` or `overlap`. */
   readonly reason?: string;
-  /** The number of skipped occurrences, and the last of them. If `isAtLeast` is true, counting was cut short. */
+  /** The number of skipped occurrences, and the last of them. Counting stops after about 100 at once, and then sets `isAtLeast`. */
   readonly skipped?: { readonly count: number; readonly isAtLeast: boolean; readonly lastAt: Date };
 }
 
 /** The state of a schedule. */
 export interface ScheduleState extends Omit<Spec, 'overlap'>, Pick<TimingOptions, 'overlap'> {
-  /** The next occurrence; null if the expression has no further occurrence. The time is in the past while the occurrence is overdue. */
+  /** The next occurrence, or null if there is none. It is in the past while it is overdue, as when no process runs a declared schedule. */
   readonly nextAt: Date | null;
-  /** The last occurrence that was enqueued or skipped. */
+  /** The last occurrence that was enqueued or skipped. Runs that were requested by hand do not count. */
   readonly lastAt: Date | null;
-  /** The last ten outcomes, newest first. */
+  /** The last ten outcomes, beginning with the one that ended last. */
   readonly runs: readonly RecentRun[];
 }
 

@@ -14,6 +14,14 @@ import { withCron } from './with-cron.ts';
 /**
  * The stored schedules of a queue. The group puts a job with a schedule's value at each occurrence, also while no process of the program
  * runs. The schedule's id is the `key` of its jobs. All calls need state machine version 5, and intervals and pauses version 6.
+ *
+ * - The runs of one schedule do not overlap unless you raise the queue's `keyConcurrency`.
+ * - The leader computes the occurrences with its own time zone data, and logs the warnings, each kind at most once a minute.
+ * - Schedules that are due at one instant are fired in batches of up to 200, between other writes. With `missed: 'skip'`, `graceMs` must
+ *   cover the whole burst.
+ * - While memory is full, `pause` and `resume` work, and jobs are put on a bounded reserve. When that is used up they are late, and count
+ *   as missed after `graceMs`.
+ * - A ticket needs `put` and `work` on the queue.
  */
 export class StoredSchedules<V> {
   readonly #queue: FedQueue<V>;
@@ -25,6 +33,9 @@ export class StoredSchedules<V> {
 
   /**
    * Creates or replaces a schedule. `changed` is false if it was already stored like this. A paused schedule stays paused.
+   *
+   * An id has up to 256 bytes, and a value up to 1 MiB. The queue's options apply as they do to `put`. A `get` followed by a `set` is not
+   * atomic, so the last `set` wins.
    *
    * @example
    * ```ts
@@ -39,7 +50,7 @@ export class StoredSchedules<V> {
     return withCron((cron) => cron.setSchedule(this.#queue, { id, expression, value }, options));
   }
 
-  /** Checks all schedules, and then sets them in order, in several writes. If the call fails, repeating it is safe. */
+  /** Checks all schedules, and then sets them in order, in writes of up to 250. The call is not atomic, but is safe to repeat. */
   setAll(
     schedules: Iterable<StoredScheduleEntry<V, string | Interval>>,
     options: CallOptions = {},
@@ -47,7 +58,10 @@ export class StoredSchedules<V> {
     return withCron((cron) => cron.setSchedules(this.#queue, schedules, options));
   }
 
-  /** Returns a schedule with its options and recent runs; undefined if it does not exist. */
+  /**
+   * Returns a schedule with its options and recent runs; undefined if it does not exist. The options include those that came from the
+   * queue.
+   */
   get(id: Name, options: ReadOptions = {}): Promise<StoredScheduleInfo<V> | undefined> {
     return withCron((cron) => cron.getSchedule(this.#queue, id, options));
   }
@@ -61,7 +75,8 @@ export class StoredSchedules<V> {
   }
 
   /**
-   * Stops a schedule from putting jobs. Those that it has put stay. `changed` is false if it was already paused.
+   * Stops a schedule from putting jobs. Those that it has put stay. `changed` is false if it was already paused. {@link runNow} still
+   * works.
    *
    * @throws SmaltiError `REJECTED` if the schedule does not exist.
    */
@@ -70,7 +85,8 @@ export class StoredSchedules<V> {
   }
 
   /**
-   * Continues a paused schedule with its next occurrence in the future. No earlier occurrence is made up for.
+   * Continues a paused schedule with its next occurrence in the future. Earlier ones get no job whatever `missed` is, and are not listed as
+   * skipped.
    *
    * @throws SmaltiError `REJECTED` if the schedule does not exist.
    */

@@ -138,11 +138,15 @@ export class Job<V> {
    * winner. A plain timer and a step that throws have no record, so make the timer of a race a step. The order costs about 1 ms for each
    * call, and the records of parallel steps take one commit each, one after the other.
    *
-   * No step starts once the attempt has failed, except inside a step that is still running. A browser cannot recognize such a call after an
-   * `await`, so it starts and awaits any step while another runs.
+   * No step starts once the attempt has failed or ended, except inside a step that is still running. A browser cannot recognize such a call
+   * after an `await`, so it starts and awaits any step while another runs. The worker waits up to one lease for running steps.
    *
-   * The first step gives the job back and throws, without using an attempt, while the steps of other jobs wait for memory. Catching that
-   * error does not keep the job. Before machine version 6, a step throws `REJECTED`, which costs no attempt either.
+   * A step retries its record while the lease lasts. Once its share of the memory reserve is used, it frees its slot meanwhile, for up to
+   * 100 jobs or 16 MiB for each worker. The first step of another job may then give that job back and throw, without using an attempt.
+   * Catching that error does not keep the job. Before machine version 6, a step throws `REJECTED`, which costs no attempt either.
+   *
+   * A name has up to 256 bytes, and is free again if its step has thrown. Records survive `giveBack` and a requeue, and end with their job.
+   * A result that cannot be stored kills the job, because every retry would repeat the effect.
    *
    * @example
    * ```ts
@@ -231,7 +235,7 @@ export class Job<V> {
 
   /**
    * Gives the job back as if it had not been taken, so the attempt is not counted. It can be taken again after `delayMs`, by default at once,
-   * and keeps its turn among the jobs of its key.
+   * and keeps its turn and its slot among the jobs of its key.
    *
    * It first waits up to one lease for running steps. For a job from `take`, that is half of the remaining lease, unless a step has thrown.
    * A step that makes this call is neither awaited nor recorded. After an `await`, a browser assumes that the call comes from a step if

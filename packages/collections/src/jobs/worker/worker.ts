@@ -35,7 +35,8 @@ export interface WorkOptions extends QueueLimits {
   readonly concurrency?: number;
   /**
    * The delay before a failed job is retried, in milliseconds: a number, or a function of `job.attempt`. Default: one second, doubling with
-   * each attempt up to five minutes. The `backoff` that a producer has set overrides it.
+   * each attempt up to five minutes. The `backoff` that a producer has set overrides it. If the function returns a negative number, the job
+   * is retried at once.
    */
   readonly retryMs?: number | ((attempt: number) => number);
   /**
@@ -48,7 +49,7 @@ export interface WorkOptions extends QueueLimits {
    * runs, and a warning is logged. `false` skips the check.
    *
    * A job holds what the producer's schema has returned. If that schema transforms its input, pass a schema of the stored value here;
-   * `job.value` is then the output of this one.
+   * `job.value` is then the output of this one. Do the same if the producer's schema accepts a `Date`, which JSON stores as text.
    */
   readonly validate?: boolean | Schema<unknown>;
 }
@@ -62,7 +63,12 @@ export const WORK_OPTIONS: OptionNames<WorkOptions> = {
   validate: true,
 };
 
-/** Handles one job. What it returns is the job's result. */
+/**
+ * A handler runs one job, and returns the job's result.
+ *
+ * The result is stored as JSON of up to 1 MiB, whatever the queue's `codec` is. A `Date` arrives as text, and the worker logs a warning if
+ * JSON loses a `Map`, bytes or the like. The same conversion applies to {@link Job.progress}.
+ */
 export type Work<V> = (job: Job<V>) => unknown;
 
 /** The state that all queues and workers of a process share. */
