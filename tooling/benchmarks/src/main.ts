@@ -1,12 +1,12 @@
 /** The `pnpm bench` command: see docs/reference/benchmarks.md. */
-import { readFileSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { writeFileSync } from 'node:fs';
+import { basename } from 'node:path';
 import { formatCostTable, meterCosts } from './costs/meter.ts';
-import { type BenchOptions, readOptions, UsageExit } from './options.ts';
-import { chart } from './report/chart.ts';
+import { type BenchOptions, readOptions, selectSystems, UsageExit } from './options.ts';
 import { describeMachine, hasNoDisk } from './report/machine.ts';
-import { mergeResults, PUBLISHED_ROWS, type PublishedResult, withFigures } from './report/page.ts';
-import { listCaveats } from './report/result.ts';
+import { mergeResults, PUBLISHED_ROWS, type PublishedResult } from './report/page.ts';
+import { readPublishedResults, renderFiles } from './report/publish.ts';
+import { describeLeftOut, listCaveats } from './report/result.ts';
 import { formatTextTable } from './report/table.ts';
 import { allRows } from './rows/index.ts';
 import { type Build, FULL, type Row, TINY } from './rows/row.ts';
@@ -16,10 +16,6 @@ import { ROOT } from './systems/smalti.ts';
 
 const THIS_BUILD: Build = { name: 'smalti', about: '', root: ROOT };
 const ROW_NAMES = allRows([THIS_BUILD]).map(({ name }) => name);
-const PAGE_PATH = join(ROOT, 'docs/reference/benchmarks.md');
-const CHART_PATH = join(ROOT, 'docs/reference/benchmarks.svg');
-/** The page and its chart are generated from these results, one on each line, so that a run can replace some of them. */
-const RESULTS_PATH = join(ROOT, 'tooling/benchmarks/results.jsonl');
 
 function print(text: string): void {
   process.stdout.write(`${text}\n`);
@@ -39,9 +35,10 @@ function listBuilds({ compare }: BenchOptions): Build[] {
 }
 
 function selectRows(options: BenchOptions): Row[] {
-  const { only, list } = options;
+  const { only, list, systems } = options;
   const names = only ?? (list ? ROW_NAMES : PUBLISHED_ROWS);
-  return allRows(listBuilds(options), options.steps).filter(({ name }) => names.includes(name));
+  const rows = allRows(listBuilds(options), options.steps).filter(({ name }) => names.includes(name));
+  return systems === null ? rows : selectSystems(rows, systems);
 }
 
 function printRows(rows: readonly Row[]): void {
@@ -74,13 +71,10 @@ function writeFiguresToPage(rows: readonly Row[], measured: readonly PublishedRe
     print(`\nnot written, because Smalti has no result in ${incomplete.map(({ name }) => name).join(', ')}`);
     return;
   }
-  const lines = readFileSync(RESULTS_PATH, 'utf8').trim().split('\n');
-  const published = lines.map((line) => JSON.parse(line) as PublishedResult);
-  const results = mergeResults(ROW_NAMES, published, measured);
-  writeFileSync(RESULTS_PATH, results.map((result) => `${JSON.stringify(result)}\n`).join(''));
-  writeFileSync(PAGE_PATH, withFigures(readFileSync(PAGE_PATH, 'utf8'), results));
-  writeFileSync(CHART_PATH, chart(results.filter(({ name }) => PUBLISHED_ROWS.includes(name))));
-  print(`\nwritten: ${PAGE_PATH}, ${CHART_PATH} and ${RESULTS_PATH}`);
+  for (const [path, text] of renderFiles(mergeResults(ROW_NAMES, readPublishedResults(), measured))) {
+    writeFileSync(path, text);
+    print(`written: ${path}`);
+  }
 }
 
 async function run(options: BenchOptions): Promise<void> {
@@ -103,7 +97,7 @@ async function run(options: BenchOptions): Promise<void> {
     progress('');
     print(`\n${row.name}: ${row.title}\n${formatTextTable(result)}`);
     print(`  took ${Math.round((performance.now() - began) / 1_000)} s`);
-    for (const doubt of listCaveats(result)) print(`  ${doubt}`);
+    for (const doubt of [...listCaveats(result), ...describeLeftOut(result)]) print(`  ${doubt}`);
     for (const failure of failures) print(`  failed: ${failure}`);
     if (failures.length > 0) process.exitCode = 1;
     results.push({ ...result, machine });

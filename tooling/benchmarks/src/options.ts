@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { Command, CommanderError, InvalidArgumentError } from 'commander';
+import type { Row } from './rows/row.ts';
 import { STEPS } from './scale/steps.ts';
 import { programOf } from './systems/smalti.ts';
 
@@ -10,6 +11,8 @@ export interface BenchOptions {
   readonly only: readonly string[] | null;
   /** The steps of the scale rows to run; null for all. */
   readonly steps: readonly string[] | null;
+  /** The names of the systems to measure; null for all. */
+  readonly systems: readonly string[] | null;
   readonly rounds: number;
   readonly list: boolean;
   /** If true, the cost meter runs instead of the rows. */
@@ -63,6 +66,7 @@ export function readOptions(
     const {
       only = null,
       steps = null,
+      systems = null,
       compare = null,
       rounds,
       list = false,
@@ -70,16 +74,16 @@ export function readOptions(
       tiny = false,
       write = false,
     } = command.opts<ParsedFlags>();
-    if (write && (steps !== null || compare !== null || tiny)) {
-      command.error('error: --write cannot be combined with --steps, --compare or --tiny');
+    if (write && (steps !== null || systems !== null || compare !== null || tiny)) {
+      command.error('error: --write cannot be combined with --steps, --systems, --compare or --tiny');
     }
-    if (costs && (write || list || only !== null)) {
-      command.error('error: --costs cannot be combined with --only, --list or --write');
+    if (costs && (write || list || only !== null || systems !== null)) {
+      command.error('error: --costs cannot be combined with --only, --systems, --list or --write');
     }
     if (steps !== null && !only?.some((name) => name.startsWith('scale'))) {
       command.error('error: --steps needs a scale row, such as --only scale');
     }
-    return { only, steps, compare, rounds, list, costs, tiny, write };
+    return { only, steps, systems, compare, rounds, list, costs, tiny, write };
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
     throw new UsageExit(error.exitCode === 0 ? 0 : 2, output);
@@ -100,6 +104,10 @@ function buildCommand(rows: readonly string[], defaults: readonly string[]): Com
     .option('--steps <steps>', `the steps of the scale rows, by default ${STEP_NAMES.join(', ')}`, (text) =>
       parseNames(text, STEP_NAMES),
     )
+    .option(
+      '--systems <names...>',
+      'the systems to measure (see --list), each as one argument; by default all',
+    )
     .option('--rounds <n>', `the number of runs of each system, 1 to ${MAX_ROUNDS}`, parseRounds, 5)
     .option(
       '--compare <dir>',
@@ -109,7 +117,10 @@ function buildCommand(rows: readonly string[], defaults: readonly string[]): Com
     .option('--costs', 'instead of the rows, report the calls, bytes and CPU time of single commands')
     .option('--list', 'list all rows and their systems')
     .option('--tiny', 'a smoke test that takes seconds; its figures are meaningless')
-    .option('--write', 'at the end, replace the measured rows in docs/reference/benchmarks.md and its chart')
+    .option(
+      '--write',
+      'at the end, replace the measured rows in docs/reference/benchmarks.md, its chart and the README',
+    )
     .allowExcessArguments(false)
     .addHelpText(
       'after',
@@ -125,6 +136,17 @@ function parseNames(text: string, known: readonly string[]): readonly string[] {
     throw new InvalidArgumentError(`'${wrong}' not found; use ${known.join(', ')}`);
   }
   return names;
+}
+
+/** Returns the rows with only the named systems. @throws UsageExit if no row has a system of one of these names. */
+export function selectSystems(rows: readonly Row[], systems: readonly string[]): Row[] {
+  const known = new Set(rows.flatMap(({ contenders }) => contenders.map(({ name }) => name)));
+  const wrong = systems.find((name) => !known.has(name));
+  if (wrong !== undefined)
+    throw new UsageExit(2, `bench: system '${wrong}' not found; use '${[...known].join("', '")}'\n`);
+  return rows
+    .map((row) => ({ ...row, contenders: row.contenders.filter(({ name }) => systems.includes(name)) }))
+    .filter(({ contenders }) => contenders.length > 0);
 }
 
 function parseRounds(text: string): number {

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { readOptions, UsageExit } from '../src/options.ts';
+import { readOptions, selectSystems, UsageExit } from '../src/options.ts';
+import { contender, row } from './results.ts';
 
 const ROWS = ['set', 'get'];
 
@@ -16,6 +17,7 @@ test('without arguments the default rows are measured in five rounds', () => {
   expect(readOptions([], ROWS)).toEqual({
     only: null,
     steps: null,
+    systems: null,
     rounds: 5,
     list: false,
     costs: false,
@@ -29,6 +31,12 @@ test('rows are separated by commas, with or without spaces', () => {
   expect(readOptions(['--only', 'set, get', '--rounds', '1'], ROWS)).toMatchObject({ only: ROWS, rounds: 1 });
 });
 
+test('--systems keeps only the named systems, and the rows that have one', () => {
+  const rows = [row('ms', contender('smalti'), contender('smalti of old')), row('ms', contender('smalti'))];
+  expect(selectSystems(rows, ['smalti of old'])).toMatchObject([{ contenders: [{ name: 'smalti of old' }] }]);
+  expect(() => selectSystems(rows, ['old'])).toThrow("system 'old' not found; use 'smalti', 'smalti of old'");
+});
+
 test.each([
   [['--only', 'put'], "'put' not found; use set, get"],
   [['--rounds', '0'], 'it must be a whole number from 1 to 99, such as 5'],
@@ -36,6 +44,7 @@ test.each([
   [['--compare', '/nowhere'], "'/nowhere' is not a checkout of Smalti"],
   [['--write', '--tiny'], '--write cannot be combined'],
   [['--write', '--steps', 'get'], '--write cannot be combined'],
+  [['--write', '--systems', 'smalti'], '--write cannot be combined'],
   [['--steps', 'put'], "'put' not found; use get, range"],
   [['--steps', 'get', '--only', 'set'], '--steps needs a scale row'],
   [['--costs', '--only', 'set'], '--costs cannot be combined'],

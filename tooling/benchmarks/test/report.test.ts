@@ -2,10 +2,11 @@ import { describe, expect, test } from 'vitest';
 import { foreignCpuShare, machineTicks } from '../src/processor-time.ts';
 import { chart } from '../src/report/chart.ts';
 import { fileSystemOf } from '../src/report/machine.ts';
-import { mergeResults, PUBLISHED_ROWS, withFigures } from '../src/report/page.ts';
-import { listCaveats, type Result, summarizeRounds } from '../src/report/result.ts';
-import { formatTextTable, markdownTable } from '../src/report/table.ts';
+import { mergeResults, PUBLISHED_ROWS, withFigures, withWriteRatios } from '../src/report/page.ts';
+import { describeLeftOut, listCaveats, type Result, summarizeRounds } from '../src/report/result.ts';
+import { describeFaster, formatTextTable, markdownTable } from '../src/report/table.ts';
 import { allRows } from '../src/rows/index.ts';
+import { endsAtPublishTimeout } from '../src/systems/etcd.ts';
 import { contender, measured, row } from './results.ts';
 
 function result(unit: Result['unit'], smalti: number, etcd: number): Result {
@@ -22,18 +23,18 @@ function result(unit: Result['unit'], smalti: number, etcd: number): Result {
 
 test('a Markdown table shows the details of a system beside its ratio', () => {
   expect(markdownTable(result('a second', 12_345.6, 10_000))).toMatchInlineSnapshot(`
-    "|  | system | a second | min to max | p50 ms | p99 ms | CPU µs / key | of the load | smalti is | note |
-    | --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | --- |
+    "|  | system | a second | min to max | p50 ms | p99 ms | CPU µs / key | client CPU µs | compared with smalti | note |
+    | --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | --- | --- |
     | line | smalti | 12,346 | 12,346 to 12,346 | 0.500 | 12.3 | 51.2 | 4.00 |  | about smalti |
-    |  | etcd | 10,000 | 10,000 to 10,000 | 0.500 | 12.3 | 151 | 5.00 | 1.23 × as fast | about etcd |"
+    |  | etcd | 10,000 | 10,000 to 10,000 | 0.500 | 12.3 | 151 | 5.00 | smalti is 1.2 × as fast | about etcd |"
   `);
 });
 
 test('a terminal table aligns its figures, and omits empty columns', () => {
   expect(formatTextTable({ ...result('ms', 2_000, 500) })).toMatchInlineSnapshot(`
-    "        system     time          min to max  p50 ms  p99 ms  CPU µs / key  of the load        smalti is  note
-      line  smalti   2.00 s    2.00 s to 2.00 s   0.500    12.3          51.2         4.00                   about smalti
-            etcd    0.500 s  0.500 s to 0.500 s   0.500    12.3           151         5.00  0.250 × as fast  about etcd"
+    "        system     time          min to max  p50 ms  p99 ms  CPU µs / key  client CPU µs  compared with smalti   note
+      line  smalti   2.00 s    2.00 s to 2.00 s   0.500    12.3          51.2           4.00                         about smalti
+            etcd    0.500 s  0.500 s to 0.500 s   0.500    12.3           151           5.00  etcd is 4.0 × as fast  about etcd"
   `);
 });
 
@@ -45,6 +46,46 @@ test('the extra figures of a row get their own columns, with medians', () => {
   expect(markdownTable(sized)).toContain('| min to max | MiB a second | CPU µs / key |');
   expect(markdownTable(sized)).toContain('| 1 to 1 | 3.00 | 1.00 |');
   expect(chart([sized])).not.toContain('A row');
+});
+
+test.each([
+  [2.37, 'smalti is 2.4 × as fast'],
+  [0.837, 'etcd is 1.2 × as fast'],
+  [0.0004, 'etcd is 2,500 × as fast'],
+  [0.98, 'about equal'],
+  [0, 'too little to compare'],
+])('a ratio of %d reads "%s"', (ratio, text) => {
+  expect(describeFaster('smalti', 'etcd', ratio)).toBe(text);
+});
+
+test('systems that are offered the same rate are compared by their p99 latency', () => {
+  const round = (p99: number) => [new Map([['line', measured(1_000, { latency: { p50: 1, p99 } })]])];
+  const paced = { ...row('a second', contender('smalti'), contender('etcd')), isPaced: true };
+  const summary = summarizeRounds(
+    paced,
+    new Map([
+      ['smalti', round(60)],
+      ['etcd', round(20)],
+    ]),
+    0,
+  );
+  expect(markdownTable(summary)).toMatch(/p99 compared with smalti.*etcd is 3\.0 × as fast/s);
+  expect(chart([summary])).not.toContain('A row');
+});
+
+test("rounds that end at etcd's timeout are counted, and are in no figure", () => {
+  const rounds = (...times: number[]) =>
+    times.map((ms) => new Map([['line', measured(ms, { isLeftOut: endsAtPublishTimeout(ms) })]]));
+  const summary = summarizeRounds(
+    row('ms', contender('sometimes'), contender('always')),
+    new Map([
+      ['sometimes', rounds(200, 7_080, 7_600)],
+      ['always', rounds(7_000, 7_120, 14_100)],
+    ]),
+    0,
+  );
+  expect(summary.lines[0]?.systems).toMatchObject([{ name: 'sometimes', value: 3_900 }]);
+  expect(describeLeftOut(summary)[0]).toContain('1 of 3 for sometimes (line); 3 of 3 for always (line).');
 });
 
 test('failed systems are reported beside the figures', () => {
@@ -122,16 +163,16 @@ describe('the page', () => {
       'Another machine. One round.',
     ]);
     expect(page).toContain(
-      '| writes | etcd | line | 3.0 × |\n| catch-up of a new member | etcd | line | 4.0 × |',
+      '| writes | line | etcd | Smalti is 3.0 × as fast |\n| catch-up of a new member | line | etcd | Smalti is 4.0 × as fast |',
     );
   });
 
-  test('opens with the ratios, in which more than 1 is faster for both rates and times', () => {
+  test('opens with the ratios, which name the faster system for both rates and times', () => {
     expect(withFigures(OLD_PAGE, run).split('\n\n')[2]).toMatchInlineSnapshot(`
-      "| workload | compared with | case | Smalti's speed |
-      | --- | --- | --- | ---: |
-      | writes | etcd | line | 3.0 × |
-      | catch-up of a new member | etcd | line | 0.50 × |"
+      "| workload | case | compared with | result |
+      | --- | --- | --- | --- |
+      | writes | line | etcd | Smalti is 3.0 × as fast |
+      | catch-up of a new member | line | etcd | etcd is 2.0 × as fast |"
     `);
   });
 
@@ -143,8 +184,26 @@ describe('the page', () => {
       0,
     );
     expect(withFigures(OLD_PAGE, [{ ...jobs, ...origin, name: 'jobs' }])).toContain(
-      '| BullMQ on redis | line | 1.5 × |',
+      '| line | BullMQ on redis | Smalti is 1.5 × as fast |',
     );
+  });
+
+  test("and the README compare each case with the peer's faster version", () => {
+    const lines = ['1 connection, cold', '1 connection, warm', '64 connections'];
+    const rates = { smalti: [70, 120, 900], 'etcd 3.4.23': [100, 100, 200], 'etcd 3.5.16': [90, 90, 300] };
+    const round = (values: number[]) => new Map(lines.map((line, i) => [line, measured(values[i] ?? 0)]));
+    const writes = summarizeRounds(
+      { ...row('a second', ...Object.keys(rates).map((name) => contender(name))), name: 'set', lines },
+      new Map(Object.entries(rates).map(([name, values]) => [name, [round(values)]])),
+      0,
+    );
+    const page = withFigures(OLD_PAGE, [{ ...writes, ...origin }]);
+    expect(page).toContain('| 1 connection, cold | etcd 3.4.23 (2022) | etcd is 1.4 × as fast |');
+    expect(page).toContain('| 64 connections | etcd 3.5.16 (2024) | Smalti is 3.0 × as fast |');
+    expect(withWriteRatios('Write throughput is high with a single connection.', [writes])).toBe(
+      "Write throughput is 3.0 times etcd's with many connections, and 0.70 to 1.2 times with a single connection.",
+    );
+    expect(() => withWriteRatios('# Smalti', [writes])).toThrow('has no place for figures');
   });
 
   test('shows only benchmarks that exist', () => {

@@ -25,11 +25,13 @@ function escapeXml(text: string): string {
 }
 
 /**
- * Draws one bar chart for each test case (line) of each benchmark that compares systems. A bar's length is the system's speed relative
+ * Draws one bar chart for each test case (line) of each benchmark that compares speeds. A bar's length is the system's speed relative
  * to the fastest system in that test case.
  */
 export function chart(all: readonly Result[]): string {
-  const results = all.filter(({ lines }) => lines.some(({ systems }) => systems.length > 1));
+  const results = all.filter(
+    ({ lines, isPaced }) => !isPaced && lines.some(({ systems }) => systems.length > 1),
+  );
   const parts: string[] = [];
   let y = 8;
   const text = (x: number, content: string, kind = ''): void => {

@@ -30,11 +30,7 @@ export function hasNoDisk(): boolean {
 /** Describes the date, machine and software of a run. */
 export function describeMachine(now: Date): string {
   const fileSystem = fileSystemOf(SCRATCH_ROOT, readFileSync('/proc/mounts', 'utf8'));
-  const etcd = /Version: (\S+)/.exec(runForOutput('etcd', '--version'))?.[1];
   const redis = /v=(\S+)/.exec(runForOutput('redis-server', '--version'))?.[1];
-  const raft = /^Version: ([\d.]+)/m.exec(
-    runForOutput('dpkg-query', '-s', 'golang-github-hashicorp-raft-dev'),
-  )?.[1];
   const commit = runForOutput('git', '-C', ROOT, 'log', '-1', '--format=%h');
   const parts = [
     `${cpus().length} cores (${cpus()[0]?.model.trim()})`,
@@ -42,9 +38,7 @@ export function describeMachine(now: Date): string {
     fileSystem,
     `Linux ${release()}`,
     `Node.js ${process.versions.node}`,
-    ...(etcd === undefined ? [] : [`etcd ${etcd}`]),
     ...(redis === undefined ? [] : [`redis ${redis}`]),
-    ...(raft === undefined ? [] : [`hashicorp/raft ${raft}`]),
   ];
   const day = now.toLocaleDateString('en-GB', { day: 'numeric', month: 'long', year: 'numeric' });
   return `${day}${commit === '' ? '' : `, commit ${commit}`}: ${parts.join(', ')}`;

@@ -1,6 +1,7 @@
-/** Writes the figures of docs/reference/benchmarks.md. */
-import { listCaveats, type Result } from './result.ts';
-import { markdownTable } from './table.ts';
+/** Writes the figures of docs/reference/benchmarks.md and of the README. */
+import { ETCD_RELEASES, HASHICORP_RAFT_RELEASES } from '../systems/peer-releases.ts';
+import { describeLeftOut, listCaveats, type Result } from './result.ts';
+import { describeFaster, formatRatio, markdownTable } from './table.ts';
 
 const BEGIN_MARKER = '<!-- measured by pnpm bench --write -->';
 const END_MARKER = '<!-- end of the measured figures -->';
@@ -8,7 +9,7 @@ const END_MARKER = '<!-- end of the measured figures -->';
 /** How a benchmark appears in the table of ratios. */
 interface Comparison {
   readonly workload: string;
-  /** The name of the system that Smalti is compared with. */
+  /** The name of the system that Smalti is compared with, without a version. */
   readonly peer: string;
   /** The variant of Smalti that does the same work as the peer, if that is not the first system. */
   readonly variant?: string;
@@ -35,18 +36,60 @@ const PUBLISHED_COMPARISONS: Readonly<Record<string, Comparison | null>> = {
 /** The names of the benchmarks that run by default. The chart shows only these. */
 export const PUBLISHED_ROWS: readonly string[] = Object.keys(PUBLISHED_COMPARISONS);
 
-/** A ratio has two digits here, because runs differ by about a tenth. */
-function ratioRows({ name, lines }: Result): string[] {
+interface Headline {
+  readonly line: string;
+  /** The name of the peer's fastest version in this test case. */
+  readonly fastest: string;
+  /** Smalti's speed divided by that version's. */
+  readonly ratio: number;
+}
+
+function listHeadlines({ name, lines }: Result): Headline[] {
   const comparison = PUBLISHED_COMPARISONS[name];
   if (comparison == null) return [];
-  const { workload, peer, variant } = comparison;
-  const ratios = lines.flatMap(({ line, systems }) => {
+  const { peer, variant } = comparison;
+  return lines.flatMap(({ line, systems }) => {
     const ours = variant === undefined ? systems[0] : systems.find(({ name }) => name === variant);
-    const theirs = systems.find(({ name }) => name === peer);
+    const [theirs] = systems
+      .filter(({ name }) => name.startsWith(peer))
+      .sort((a, b) => a.firstIs - b.firstIs);
     if (ours === undefined || theirs === undefined) return [];
-    return [`${line} | ${(theirs.firstIs / ours.firstIs).toPrecision(2)} ×`];
+    return [{ line, fastest: theirs.name, ratio: theirs.firstIs / ours.firstIs }];
   });
-  return ratios.map((ratio, i) => (i === 0 ? `| ${workload} | ${peer} | ${ratio} |` : `|  |  | ${ratio} |`));
+}
+
+function withYear(system: string): string {
+  const release = [...ETCD_RELEASES, ...HASHICORP_RAFT_RELEASES].find(({ name }) => name === system);
+  return release === undefined ? system : `${system} (${release.year})`;
+}
+
+function ratioRows(result: Result): string[] {
+  const comparison = PUBLISHED_COMPARISONS[result.name];
+  if (comparison == null) return [];
+  const { workload, peer } = comparison;
+  return listHeadlines(result).map(
+    ({ line, fastest, ratio }, i) =>
+      `| ${i === 0 ? workload : ''} | ${line} | ${withYear(fastest)} | ${describeFaster('Smalti', peer, ratio)} |`,
+  );
+}
+
+const README_SENTENCE = /Write throughput is [^:]+ with a single connection/;
+
+/** Returns the README with the page's ratios for writes. @throws Error if the README lacks the sentence that quotes them. */
+export function withWriteRatios(readme: string, results: readonly Result[]): string {
+  if (!README_SENTENCE.test(readme))
+    throw new Error(
+      `the README has no place for figures; it needs a sentence that matches ${README_SENTENCE}`,
+    );
+  const headlines = results.filter(({ name }) => name === 'set').flatMap(listHeadlines);
+  const range = (lines: RegExp): string => {
+    const ratios = headlines.filter(({ line }) => lines.test(line)).map(({ ratio }) => ratio);
+    return [...new Set([Math.min(...ratios), Math.max(...ratios)].map(formatRatio))].join(' to ');
+  };
+  return readme.replace(
+    README_SENTENCE,
+    `Write throughput is ${range(/ connections/)} times etcd's with many connections, and ${range(/^1 connection/)} times with a single connection`,
+  );
 }
 
 /** A result that the page shows. */
@@ -74,14 +117,20 @@ function formatDetails(result: PublishedResult, topRun: string): string[] {
   const run = describeRun(result);
   const doubts = listCaveats(result);
   const warning = doubts.length === 0 ? [] : [`Careful: ${doubts.join('; ')}.`];
-  return [`### ${result.title}`, ...(run === topRun ? [] : [run]), ...warning, markdownTable(result)];
+  return [
+    `### ${result.title}`,
+    ...(run === topRun ? [] : [run]),
+    ...warning,
+    markdownTable(result),
+    ...describeLeftOut(result),
+  ];
 }
 
 function formatFigures(results: readonly PublishedResult[]): string {
   const [topRun = ''] = results.map(describeRun);
   const ratios = [
-    "| workload | compared with | case | Smalti's speed |",
-    '| --- | --- | --- | ---: |',
+    '| workload | case | compared with | result |',
+    '| --- | --- | --- | --- |',
     ...results.flatMap(ratioRows),
   ];
   return [

@@ -13,10 +13,12 @@ export interface SystemResult extends Measured {
 export interface LineResult {
   readonly line: string;
   readonly systems: readonly SystemResult[];
+  /** The number of rounds that were left out, by system. A system without any other round is missing from `systems`. */
+  readonly leftOut?: Readonly<Record<string, number>>;
 }
 
 /** The result of one benchmark (row). */
-export interface Result extends Pick<Row, 'name' | 'title' | 'unit' | 'each'> {
+export interface Result extends Pick<Row, 'name' | 'title' | 'unit' | 'each' | 'isPaced'> {
   readonly rounds: number;
   /** The fraction of the machine's cores that unrelated processes used during the benchmark. */
   readonly others: number;
@@ -48,6 +50,16 @@ export function listCaveats({
   ];
 }
 
+/** Returns a sentence that counts the rounds that were left out, or nothing if all were used. */
+export function describeLeftOut({ lines, rounds }: Result): string[] {
+  const counts = lines.flatMap(({ line, leftOut = {} }) =>
+    Object.entries(leftOut).map(([name, count]) => `${count} of ${rounds} for ${name} (${line})`),
+  );
+  return counts.length === 0
+    ? []
+    : [`Rounds left out, because the member waited for a timeout: ${counts.join('; ')}.`];
+}
+
 /** The results of each system's rounds, by system name. Failed rounds are omitted. */
 export type Rounds = ReadonlyMap<string, readonly ReadonlyMap<string, Measured>[]>;
 
@@ -65,10 +77,21 @@ export function summarizeRounds(
   others: number,
   failed: Readonly<Record<string, number>> = {},
 ): Result {
-  const { name, title, unit, each } = row;
+  const { name, title, unit, each, isPaced = false } = row;
   const count = Math.max(0, ...[...rounds.values()].map(({ length }) => length));
-  const lines = row.lines.map((line) => ({ line, systems: summarizeSystems(row, line, rounds) }));
-  return { name, title, unit, each, rounds: count, others, failed, warnings: listWarnings(rounds), lines };
+  const lines = row.lines.map((line) => summarizeLine(row, line, rounds));
+  return {
+    name,
+    title,
+    unit,
+    each,
+    isPaced,
+    rounds: count,
+    others,
+    failed,
+    warnings: listWarnings(rounds),
+    lines,
+  };
 }
 
 function listWarnings(rounds: Rounds): string[] {
@@ -80,17 +103,24 @@ function listWarnings(rounds: Rounds): string[] {
   return [...new Set(all)];
 }
 
-function summarizeSystems({ contenders, unit }: Row, line: string, rounds: Rounds): SystemResult[] {
-  const found: SystemResult[] = [];
-  for (const contender of contenders) {
+function summarizeLine(row: Row, line: string, rounds: Rounds): LineResult {
+  const systems: SystemResult[] = [];
+  const leftOut: Record<string, number> = {};
+  for (const contender of row.contenders) {
     const all = (rounds.get(contender.name) ?? []).flatMap((round) => round.get(line) ?? []);
-    if (all.length === 0) continue;
-    const system = medianOf(contender, all);
-    const [first = system] = found;
-    const firstIs = unit === 'ms' ? system.value / first.value : first.value / system.value;
-    found.push({ ...system, firstIs });
+    const kept = all.filter(({ isLeftOut }) => !isLeftOut);
+    if (kept.length < all.length) leftOut[contender.name] = all.length - kept.length;
+    if (kept.length === 0) continue;
+    const system = medianOf(contender, kept);
+    const [first = system] = systems;
+    systems.push({ ...system, firstIs: speedRatio(row, first, system) });
   }
-  return found;
+  return { line, systems, leftOut };
+}
+
+function speedRatio({ unit, isPaced }: Row, first: Measured, other: Measured): number {
+  if (isPaced) return (other.latency?.p99 ?? Number.NaN) / (first.latency?.p99 ?? Number.NaN);
+  return unit === 'ms' ? other.value / first.value : first.value / other.value;
 }
 
 function medianOf({ name, about }: Contender, all: readonly Measured[]): Omit<SystemResult, 'firstIs'> {

@@ -4,8 +4,8 @@ interface CellContext {
   readonly result: Result;
   readonly line: string;
   readonly system: SystemResult;
-  /** True for the first system of a test case (line). The other systems are compared with it. */
-  readonly isFirst: boolean;
+  /** The first system of the test case (line). The other systems are compared with it. */
+  readonly first: SystemResult;
 }
 
 interface Column {
@@ -19,6 +19,7 @@ interface Column {
 export function formatNumber(value: number | null | undefined): string {
   if (value == null) return '';
   if (!Number.isFinite(value)) return '–';
+  if (value > 0 && value < 0.01) return value.toLocaleString('en-US', { maximumSignificantDigits: 3 });
   const digits = value >= 100 ? 0 : value >= 10 ? 1 : value >= 1 ? 2 : 3;
   return value.toLocaleString('en-US', { minimumFractionDigits: digits, maximumFractionDigits: digits });
 }
@@ -28,8 +29,21 @@ export function valueText(value: number, unit: Result['unit']): string {
   return unit === 'ms' ? `${formatNumber(value / 1_000)} s` : Math.round(value).toLocaleString('en-US');
 }
 
+/** Formats a ratio with two significant digits, because runs differ by about a tenth. */
+export function formatRatio(ratio: number): string {
+  return ratio.toLocaleString('en-US', { minimumSignificantDigits: 2, maximumSignificantDigits: 2 });
+}
+
+/** Names the faster of two systems, with a factor above 1. @param ratio the speed of `first` divided by that of `other`. */
+export function describeFaster(first: string, other: string, ratio: number): string {
+  const factor = Math.max(ratio, 1 / ratio);
+  if (!Number.isFinite(factor)) return 'too little to compare';
+  if (formatRatio(factor) === formatRatio(1)) return 'about equal';
+  return `${ratio > 1 ? first : other} is ${formatRatio(factor)} × as fast`;
+}
+
 const LEADING_COLUMNS: readonly Column[] = [
-  { figures: false, head: () => '', cell: ({ line, isFirst }) => (isFirst ? line : '') },
+  { figures: false, head: () => '', cell: ({ line, system, first }) => (system === first ? line : '') },
   { figures: false, head: () => 'system', cell: ({ system }) => system.name },
   {
     figures: true,
@@ -47,11 +61,12 @@ const LEADING_COLUMNS: readonly Column[] = [
 
 const TRAILING_COLUMNS: readonly Column[] = [
   { figures: true, head: ({ each }) => `CPU µs / ${each}`, cell: ({ system }) => formatNumber(system.cpuUs) },
-  { figures: true, head: () => 'of the load', cell: ({ system }) => formatNumber(system.loadUs) },
+  { figures: true, head: () => 'client CPU µs', cell: ({ system }) => formatNumber(system.loadUs) },
   {
-    figures: true,
-    head: ({ lines }) => `${lines[0]?.systems[0]?.name} is`,
-    cell: ({ system, isFirst }) => (isFirst ? '' : `${formatNumber(system.firstIs)} × as fast`),
+    figures: false,
+    head: ({ lines, isPaced }) => `${isPaced ? 'p99 ' : ''}compared with ${lines[0]?.systems[0]?.name}`,
+    cell: ({ system, first }) =>
+      system === first ? '' : describeFaster(first.name, system.name, system.firstIs),
   },
   { figures: false, head: () => 'note', cell: ({ system }) => system.about },
 ];
@@ -75,7 +90,7 @@ interface Cells {
 /** Builds one table row per system and test case (line). Empty columns are omitted. */
 function buildCells(result: Result): Cells {
   const places = result.lines.flatMap(({ line, systems }) =>
-    systems.map((system, i): CellContext => ({ result, line, system, isFirst: i === 0 })),
+    systems.map((system): CellContext => ({ result, line, system, first: systems[0] ?? system })),
   );
   const columns = [...LEADING_COLUMNS, ...extraColumns(result), ...TRAILING_COLUMNS].filter(({ cell }) =>
     places.some((place) => cell(place) !== ''),

@@ -5,7 +5,7 @@ import { bareTransfer } from '../systems/bare-transfer.ts';
 import { EtcdMembers } from '../systems/etcd.ts';
 import { type Members, untilCaughtUp } from '../systems/members.ts';
 import { SmaltiMembers } from '../systems/smalti.ts';
-import { BARE_TRANSFER, ETCD } from './peers.ts';
+import { BARE_TRANSFER, listEtcds } from './peers.ts';
 import type { Build, Contender, Measured, Row, RunSize } from './row.ts';
 
 /** Checkpoints are taken only on request. */
@@ -31,7 +31,7 @@ export async function timeCatchUp(members: Members, what: () => void, operations
   await untilCaughtUp(members, target);
   const value = performance.now() - began;
   const cpuUs = ((processorTime(members.pids) - before) * 1_000) / operations;
-  return { value, latency: null, cpuUs, loadUs: null };
+  return { value, latency: null, cpuUs, loadUs: null, isLeftOut: members.wasStartDelayed?.() ?? false };
 }
 
 type Scenario = (members: Members, size: RunSize) => Promise<Measured>;
@@ -63,7 +63,10 @@ function contenders(builds: readonly Build[], line: string, start: Start, scenar
       needs: [],
       measure: play(() => SmaltiMembers.start({ root, config: start.smalti })),
     })),
-    { ...ETCD, measure: play(() => EtcdMembers.start(start.etcd)) },
+    ...listEtcds().map((etcd) => ({
+      ...etcd,
+      measure: play(() => EtcdMembers.start(etcd.program, start.etcd)),
+    })),
   ];
 }
 
@@ -207,6 +210,6 @@ export function restartCheckpointRow(builds: readonly Build[]): Row {
 export function restartManyRow(builds: readonly Build[]): Row {
   const title = 'Restart after a kill, ten million keys';
   const row = createRestartRow(builds, 10_000_000);
-  const withoutEtcd = row.contenders.filter(({ name }) => name !== ETCD.name);
+  const withoutEtcd = row.contenders.slice(0, builds.length);
   return { name: 'restart-10m', title, slow: true, ...row, contenders: withoutEtcd };
 }

@@ -5,7 +5,7 @@ import { EmbeddedCluster, type EmbeddedTask } from '../systems/embedded.ts';
 import { buildHashicorpRaft } from '../systems/hashicorp-raft.ts';
 import { ORDER_MACHINES } from '../systems/order-machines.ts';
 import { ROOT } from '../systems/smalti.ts';
-import { BARE_PIPELINE, HASHICORP_RAFT } from './peers.ts';
+import { BARE_PIPELINE, HASHICORP_RAFTS } from './peers.ts';
 import type { Build, Contender, Measured, Row, RunSize } from './row.ts';
 import { toThroughput } from './throughput.ts';
 
@@ -54,7 +54,12 @@ function listContenders(builds: readonly Build[], works: WorkByLabel): Contender
       needs: [],
       measure: (size: RunSize) => measure(smaltiCommandLine(), root, works, size),
     })),
-    { ...HASHICORP_RAFT, measure: async (size) => measure([await buildHashicorpRaft()], ROOT, works, size) },
+    ...HASHICORP_RAFTS.map(
+      (raft): Contender => ({
+        ...raft,
+        measure: async (size) => measure([await buildHashicorpRaft(raft.release)], ROOT, works, size),
+      }),
+    ),
     { ...BARE_PIPELINE, measure: (size) => measure(nodeCommandLine('bare-pipeline.ts'), ROOT, works, size) },
   ];
 }

@@ -2,7 +2,7 @@ import { makeScratch, removeScratch } from '../scratch.ts';
 import { Worker } from '../systems/child.ts';
 import type { JoinTask } from '../systems/link-join.ts';
 import { programPath } from '../systems/program.ts';
-import { BARE_TRANSFER, ETCD } from './peers.ts';
+import { BARE_TRANSFER, listEtcds } from './peers.ts';
 import type { Build, Contender, Measured, Prerequisite, Row } from './row.ts';
 
 const LINKS: ReadonlyMap<string, JoinTask> = new Map([
@@ -20,11 +20,11 @@ const PREREQUISITES: readonly Prerequisite[] = [
 const UNSHARE_FLAGS = ['--map-root-user', '--net', '--pid', '--mount-proc', '--kill-child'];
 
 /** Builds a system that is filled in its first round and then keeps running, idle while the others are measured. */
-function contender(peer: Pick<Contender, 'name' | 'about' | 'needs'>, system: string, root = ''): Contender {
+function contender(peer: Pick<Contender, 'name' | 'about' | 'needs'>, system: string, path = ''): Contender {
   let running: { readonly worker: Worker; readonly directory: string } | null = null;
   const start = (share: number) => {
     const directory = makeScratch();
-    const program = [process.execPath, programPath('link-join.ts'), system, String(share), root];
+    const program = [process.execPath, programPath('link-join.ts'), system, String(share), path];
     return {
       directory,
       worker: new Worker('unshare', [...UNSHARE_FLAGS, ...program], { SMALTI_BENCH_DIR: directory }),
@@ -69,7 +69,7 @@ export function joinLinkRow(builds: readonly Build[]): Row {
     lines: [...LINKS.keys()],
     contenders: [
       ...builds.map(({ name, about, root }) => contender({ name, about, needs: [] }, 'smalti', root)),
-      contender(ETCD, 'etcd'),
+      ...listEtcds().map((etcd) => contender(etcd, 'etcd', etcd.program)),
       contender({ ...BARE_TRANSFER, about: 'the time that the uncompressed keys and values need' }, 'bare'),
     ],
   };

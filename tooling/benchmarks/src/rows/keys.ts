@@ -4,7 +4,7 @@ import { EtcdMembers } from '../systems/etcd.ts';
 import { type Members, untilCaughtUp } from '../systems/members.ts';
 import { SmaltiMembers } from '../systems/smalti.ts';
 import { MANUAL_CHECKPOINTS } from './catch-up.ts';
-import { ETCD } from './peers.ts';
+import { listEtcds } from './peers.ts';
 import type { Build, Contender, Measured, Row, RunSize } from './row.ts';
 import { toThroughput } from './throughput.ts';
 
@@ -95,11 +95,14 @@ function createRow(
 
 export function keysRow(builds: readonly Build[]): Row {
   const sizes = [10_000, KEY_COUNT];
-  const etcd = { ...ETCD, measure: measure(() => EtcdMembers.start(), sizes) };
+  const etcds = listEtcds().map((etcd) => ({
+    ...etcd,
+    measure: measure(() => EtcdMembers.start(etcd.program), sizes),
+  }));
   return {
     name: 'keys',
     title: `SET with more keys of ${ITEM_BYTES} B`,
-    ...createRow(builds, sizes, [etcd]),
+    ...createRow(builds, sizes, etcds),
   };
 }
 

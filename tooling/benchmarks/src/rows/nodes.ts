@@ -1,7 +1,7 @@
 import { EtcdMembers } from '../systems/etcd.ts';
 import type { Server } from '../systems/server.ts';
 import { SmaltiMembers } from '../systems/smalti.ts';
-import { ETCD } from './peers.ts';
+import { listEtcds } from './peers.ts';
 import type { Build, Contender, Measured, Row } from './row.ts';
 import { ITEM_BYTES, type LoadShape, type Loads, measureLoads } from './throughput.ts';
 
@@ -47,7 +47,10 @@ export function nodesRow(builds: readonly Build[]): Row {
         needs: [],
         measure: measure((nodes) => SmaltiMembers.start({ root, nodes })),
       })),
-      { ...ETCD, measure: measure((nodes) => EtcdMembers.start(null, nodes)) },
+      ...listEtcds().map((etcd) => ({
+        ...etcd,
+        measure: measure((nodes) => EtcdMembers.start(etcd.program, null, nodes)),
+      })),
     ],
   };
 }

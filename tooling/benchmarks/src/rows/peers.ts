@@ -1,14 +1,31 @@
-import { RAFT_SOURCES } from '../systems/hashicorp-raft.ts';
+import {
+  ETCD_RELEASES,
+  HASHICORP_RAFT_RELEASES,
+  type PeerRelease,
+  unpackedPath,
+} from '../systems/peer-releases.ts';
 import type { Contender } from './row.ts';
 
+/** A system that is compared with Smalti, and the caveat shown beside each ratio. */
 type ComparedSystem = Pick<Contender, 'name' | 'about' | 'needs'>;
 
-/** The systems compared with Smalti, and the caveat shown beside each ratio. */
-export const ETCD: ComparedSystem = {
-  name: 'etcd',
-  about: 'does more for each key: versions, leases, gRPC',
-  needs: [{ what: 'etcd', install: 'apt-get install etcd-server' }],
-};
+function describeRelease({ name, year }: PeerRelease, caveat: string, program: string): ComparedSystem {
+  return {
+    name,
+    about: `of ${year}; ${caveat}`,
+    needs: [{ what: program, install: 'tooling/benchmarks/fetch-peers.sh' }],
+  };
+}
+
+/** Returns each release of etcd, with the path of its program. */
+export function listEtcds(
+  caveat = 'does more for each key: versions, leases, gRPC',
+): (ComparedSystem & { readonly program: string })[] {
+  return ETCD_RELEASES.map((release) => {
+    const program = unpackedPath(release, 'usr/bin/etcd');
+    return { ...describeRelease(release, caveat, program), program };
+  });
+}
 
 export const REDIS: ComparedSystem = {
   name: 'redis',
@@ -16,14 +33,10 @@ export const REDIS: ComparedSystem = {
   needs: [{ what: 'redis-server', install: 'apt-get install redis-server' }],
 };
 
-export const HASHICORP_RAFT: ComparedSystem = {
-  name: 'hashicorp/raft',
-  about: 'in Go, with BoltDB',
-  needs: [
-    { what: 'go', install: 'apt-get install golang-go' },
-    { what: RAFT_SOURCES, install: 'apt-get install golang-github-hashicorp-raft-boltdb-dev' },
-  ],
-};
+export const HASHICORP_RAFTS = HASHICORP_RAFT_RELEASES.map((release) => ({
+  ...describeRelease(release, 'in Go, with BoltDB', unpackedPath(release, 'usr/bin/go')),
+  release,
+}));
 
 export const BARE_SERVER: ComparedSystem = {
   name: 'bare server',

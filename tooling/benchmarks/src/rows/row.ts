@@ -26,6 +26,8 @@ export interface Measured {
   readonly more?: Readonly<Record<string, number>>;
   /** Faults that did not prevent the measurement, such as a stalled node. */
   readonly warnings?: readonly string[];
+  /** If true, the system waited for a timeout, so this round is counted but its figures are not used. */
+  readonly isLeftOut?: boolean;
 }
 
 /** Something that must be installed before a system can be measured. */
@@ -53,6 +55,8 @@ export interface Row {
   readonly name: string;
   readonly title: string;
   readonly unit: 'a second' | 'ms';
+  /** If true, all systems are offered the same rate, so their ratios compare the p99 latency. */
+  readonly isPaced?: boolean;
   /** The unit of work for which CPU time is reported. */
   readonly each: string;
   readonly lines: readonly string[];

@@ -6,14 +6,14 @@ import { EtcdMembers } from '../systems/etcd.ts';
 import { type Members, untilCaughtUp } from '../systems/members.ts';
 import { SmaltiMembers } from '../systems/smalti.ts';
 import { MANUAL_CHECKPOINTS } from './catch-up.ts';
-import { ETCD } from './peers.ts';
+import { listEtcds } from './peers.ts';
 import type { Build, Contender, Measured, Row, RunSize } from './row.ts';
 
 const ITEM_BYTES = 128;
 const KEY_COUNT = 300_000;
 const CONNECTIONS = 256;
-/** The load as a fraction of peak throughput. */
-const LOAD_SHARE = 0.5;
+/** Every system is offered this rate. It is well below the slowest one's peak, so that latency does not measure a backlog. */
+const WRITES_PER_SECOND = 1_000;
 /** Pauses and latency windows are this many times longer than in other benchmarks, because p99 needs more samples. */
 const DURATION_FACTOR = 6;
 /** The polling interval, long enough to barely affect the measurement. */
@@ -30,14 +30,13 @@ async function measure(
   const { endpoint } = members;
   const keys = KEY_COUNT * share;
   await fillKeys(endpoint, keys, ITEM_BYTES, { together: true });
-  const top = await runLoad({
+  await runLoad({
     ...{ endpoint, operation: 'set', connections: CONNECTIONS, depth: 1, together: false },
-    ...{ bytes: ITEM_BYTES, keys, time: { warmMs, ms }, pids: [] },
+    ...{ bytes: ITEM_BYTES, keys, time: { warmMs: 0, ms: warmMs }, pids: [] },
   });
-  const perSecond = (LOAD_SHARE * top.operations * 1_000) / top.ms;
   const load = new PacedWorker({
     endpoint,
-    pace: { perSecond, bytes: ITEM_BYTES, keys },
+    pace: { perSecond: WRITES_PER_SECOND, bytes: ITEM_BYTES, keys },
     connections: CONNECTIONS,
   });
   const measured = new Map<string, Measured>();
@@ -46,6 +45,7 @@ async function measure(
     const before = processorTime(members.pids);
     const began = performance.now();
     await what();
+    const isLeftOut = members.wasStartDelayed?.() ?? false;
     const { count, p50, p99 } = await load.takeLatencies();
     const tookMs = performance.now() - began;
     measured.set(line, {
@@ -53,6 +53,7 @@ async function measure(
       latency: { p50, p99 },
       cpuUs: ((processorTime(members.pids) - before) * 1_000) / count,
       loadUs: null,
+      isLeftOut,
       more: line === JOIN_LABEL ? { 'join s': tookMs / 1_000 } : {},
     });
   };
@@ -101,8 +102,9 @@ export function steadyRow(builds: readonly Build[]): Row {
   const config = { checkpoints: MANUAL_CHECKPOINTS };
   return {
     name: 'steady',
-    title: `SET, ${ITEM_BYTES} B, at half of the top rate, ${KEY_COUNT.toLocaleString('en-US')} keys`,
+    title: `Latency of SET, ${ITEM_BYTES} B, with ${WRITES_PER_SECOND.toLocaleString('en-US')} writes a second offered to each system, ${KEY_COUNT.toLocaleString('en-US')} keys`,
     unit: 'a second',
+    isPaced: true,
     each: 'SET',
     lines: [QUIET_LABEL, CHECKPOINT_LABEL, JOIN_LABEL],
     contenders: [
@@ -112,7 +114,7 @@ export function steadyRow(builds: readonly Build[]): Row {
         needs: [],
         measure: measureOn(() => SmaltiMembers.start({ root, config })),
       })),
-      { ...ETCD, measure: measureOn(() => EtcdMembers.start()) },
+      ...listEtcds().map((etcd) => ({ ...etcd, measure: measureOn(() => EtcdMembers.start(etcd.program)) })),
     ],
   };
 }

@@ -5,7 +5,7 @@ import { fillKeys, runLoad } from '../load/run-load.ts';
 import { EtcdMembers } from '../systems/etcd.ts';
 import { type Server, startBareServer, startRedis } from '../systems/server.ts';
 import { SmaltiMembers } from '../systems/smalti.ts';
-import { BARE_SERVER, ETCD, REDIS } from './peers.ts';
+import { BARE_SERVER, listEtcds, REDIS } from './peers.ts';
 import type { Build, Contender, Measured, Row, RunSize } from './row.ts';
 
 /** The combined size of key and value, in bytes. */
@@ -26,38 +26,70 @@ export function toThroughput(figures: LoadFigures, loadIsApart: boolean): Measur
   };
 }
 
+/** V8 needs about this many commits to optimize the code that runs once for each of them. */
+const WARM_UP_COMMITS = 12_000;
+const MEASURED_COMMITS = 4_000;
+
+export function coldAndWarmLines(subject: string): [cold: string, warm: string] {
+  return [
+    `${subject}, cold (first ${MEASURED_COMMITS.toLocaleString('en-US')} commits)`,
+    `${subject}, warm (after ${WARM_UP_COMMITS.toLocaleString('en-US')} commits)`,
+  ];
+}
+
+/** Measures sequential commits on a fresh system, and again after a number of them that is the same for every system. */
+export async function measureColdAndWarm(
+  subject: string,
+  { share }: RunSize,
+  commit: (count: number) => Promise<LoadFigures>,
+): Promise<Map<string, Measured>> {
+  const [coldLine, warmLine] = coldAndWarmLines(subject);
+  const cold = await commit(MEASURED_COMMITS * share);
+  await commit((WARM_UP_COMMITS - MEASURED_COMMITS) * share);
+  const warm = await commit(MEASURED_COMMITS * share);
+  return new Map([
+    [coldLine, toThroughput(cold, true)],
+    [warmLine, toThroughput(warm, true)],
+  ]);
+}
+
 export interface Loads {
   readonly operation: LoadTask['operation'];
   readonly lines: ReadonlyMap<string, LoadShape>;
+  /** If true, a single connection is measured cold and warm before the `lines`. */
+  readonly startsCold?: boolean;
 }
 
+const SINGLE_CONNECTION_LABEL = '1 connection';
 const WARM_UP_SHAPE: LoadShape = { connections: 64, depth: 1 };
 
 /** Warms the server up, then runs the load for each line of the result table. */
 export async function measureLoads(
   server: Server,
-  { operation, lines }: Loads,
-  { warmMs, settleMs, ms }: RunSize,
+  { operation, lines, startsCold }: Loads,
+  size: RunSize,
 ): Promise<Map<string, Measured>> {
-  const load = (shape: LoadShape, time: LoadTask['time']): Promise<LoadFigures> =>
+  const { warmMs, settleMs, ms } = size;
+  const load = (shape: LoadShape, time: LoadTask['time'], keys = KEY_COUNT): Promise<LoadFigures> =>
     runLoad({
       ...{
         endpoint: server.endpoint,
         operation,
         bytes: ITEM_BYTES,
-        keys: KEY_COUNT,
+        keys,
         pids: server.pids,
         together: false,
       },
       ...{ ...shape, time },
     });
+  const measured = startsCold
+    ? await measureColdAndWarm(SINGLE_CONNECTION_LABEL, size, (count) =>
+        load({ connections: 1, depth: 1 }, null, count),
+      )
+    : new Map<string, Measured>();
   await load(WARM_UP_SHAPE, { warmMs: 0, ms: warmMs });
-  const measured = new Map<string, Measured>();
-  for (const [line, shape] of lines) {
-    // Many connections share few log entries, so the first warm-up leaves the code that runs once per entry uncompiled.
-    const time = { warmMs: shape.connections === 1 ? warmMs : settleMs, ms };
-    measured.set(line, toThroughput(await load(shape, time), true));
-  }
+  for (const [line, shape] of lines)
+    measured.set(line, toThroughput(await load(shape, { warmMs: settleMs, ms }), true));
   return measured;
 }
 
@@ -75,14 +107,14 @@ function measureOn(loads: Loads, start: () => Promise<Server>): Contender['measu
   };
 }
 
-function bareServerContender({ operation, lines }: Loads): Contender {
+function bareServerContender(loads: Loads): Contender {
   return {
     ...BARE_SERVER,
     async measure(size) {
-      const { request, reply } = requestAndReply({ operation, bytes: ITEM_BYTES });
+      const { request, reply } = requestAndReply({ operation: loads.operation, bytes: ITEM_BYTES });
       const server = await startBareServer(request.length, reply);
       try {
-        return await measureLoads(server, { operation, lines }, size);
+        return await measureLoads(server, loads, size);
       } finally {
         await server.close();
       }
@@ -99,20 +131,23 @@ const smaltiContenders = (builds: readonly Build[], loads: Loads): Contender[] =
   }));
 
 export function setCommandRow(builds: readonly Build[]): Row {
-  const shapes = [1, 64, 256].map((connections): [string, LoadShape] => [
-    connections === 1 ? '1 connection' : `${connections} connections`,
+  const shapes = [64, 256].map((connections): [string, LoadShape] => [
+    `${connections} connections`,
     { connections, depth: 1 },
   ]);
-  const loads: Loads = { operation: 'set', lines: new Map(shapes) };
+  const loads: Loads = { operation: 'set', lines: new Map(shapes), startsCold: true };
   return {
     name: 'set',
     title: `SET, ${ITEM_BYTES} B, three processes, every write on the disks of a majority`,
     unit: 'a second',
     each: 'SET',
-    lines: [...loads.lines.keys()],
+    lines: [...coldAndWarmLines(SINGLE_CONNECTION_LABEL), ...loads.lines.keys()],
     contenders: [
       ...smaltiContenders(builds, loads),
-      { ...ETCD, measure: measureOn(loads, () => EtcdMembers.start()) },
+      ...listEtcds().map((etcd) => ({
+        ...etcd,
+        measure: measureOn(loads, () => EtcdMembers.start(etcd.program)),
+      })),
       bareServerContender(loads),
     ],
   };
@@ -165,7 +200,10 @@ export function getCommandRow(builds: readonly Build[]): Row {
     lines: [...loads.lines.keys()],
     contenders: [
       ...smaltiContenders(builds, loads),
-      { ...ETCD, measure: measureOn(loads, () => EtcdMembers.start()) },
+      ...listEtcds().map((etcd) => ({
+        ...etcd,
+        measure: measureOn(loads, () => EtcdMembers.start(etcd.program)),
+      })),
       bareServerContender(loads),
     ],
   };

@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline';
 import type { LoadFigures } from '../load/load-task.ts';
 import { MeasurementWindow } from '../load/window.ts';
-import type { EmbeddedTask, ReadyMessage } from './embedded.ts';
+import type { EmbeddedTask, ReadyMessage, SequentialTask } from './embedded.ts';
 
 /** Sends a message to the parent process. */
 export function send(what: object): void {
@@ -14,9 +14,24 @@ type Execute = (command: Uint8Array, lane: number) => Promise<unknown>;
 /** Runs one load per input line, with the requested number of commands in flight. */
 export function serveLoads(leads: boolean, execute: Execute): void {
   createInterface({ input: process.stdin }).on('line', (line) => {
-    void runLoad(JSON.parse(line) as EmbeddedTask, execute);
+    const task = JSON.parse(line) as EmbeddedTask | SequentialTask;
+    void ('operations' in task ? runSequentially(task, execute) : runLoad(task, execute));
   });
   send({ leads } satisfies ReadyMessage);
+}
+
+async function runSequentially({ operations }: SequentialTask, execute: Execute): Promise<void> {
+  const command = new Uint8Array(0);
+  const window = new MeasurementWindow([]);
+  send({});
+  window.begin();
+  for (let i = 0; i < operations; i++) {
+    const began = performance.now();
+    await execute(command, 0);
+    window.record(performance.now() - began, 1);
+  }
+  send({});
+  send(window.end());
 }
 
 async function runLoad({ inFlight, bytes, warmMs, ms }: EmbeddedTask, execute: Execute): Promise<void> {

@@ -24,6 +24,11 @@ export interface EmbeddedTask {
   readonly ms: number;
 }
 
+/** A load of a fixed number of operations, one at a time and without a warm-up. */
+export interface SequentialTask {
+  readonly operations: number;
+}
+
 /** The message that each process sends when it is ready. */
 export interface ReadyMessage {
   readonly leads: boolean;
@@ -78,7 +83,7 @@ export class EmbeddedCluster {
 export async function runLoadInWorker(
   worker: Worker,
   pids: readonly number[],
-  task: EmbeddedTask | JobTask,
+  task: EmbeddedTask | SequentialTask | JobTask,
 ): Promise<LoadFigures> {
   worker.send(task);
   // The process sends a message when it starts measuring, one when it stops, and then its figures.

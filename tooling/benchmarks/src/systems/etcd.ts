@@ -27,23 +27,38 @@ interface Member extends MemberAddress {
 /** The entries that etcd retains after a snapshot. If the log has fewer entries, a new member receives the log instead of a snapshot. */
 const KEPT_ENTRIES = 5_000;
 const DEFAULT_SNAPSHOT_EVERY = 100_000;
+const PUBLISH_TIMEOUT_MS = 7_000;
+/** This margin covers the start of the process and the repeated proposal. */
+const PUBLISH_MARGIN_MS = 300;
 
-/** A cluster of the `etcd` on the PATH, with one process per member, on loopback and disk. */
+/**
+ * Returns true if a catch-up of this duration ended right after a publish timeout. A starting member serves clients only once it has
+ * published its addresses through the log. If it misses that entry, it idles until the timeout, and then proposes the entry again.
+ */
+export function endsAtPublishTimeout(ms: number): boolean {
+  return ms >= PUBLISH_TIMEOUT_MS && ms % PUBLISH_TIMEOUT_MS < PUBLISH_MARGIN_MS;
+}
+
+/** An etcd cluster with one process per member, on loopback and disk. */
 export class EtcdMembers implements Members {
+  readonly #program: string;
   readonly #directory = makeScratch();
   /** The entries between snapshots and log compactions; null for etcd's default. */
   readonly #snapshotEvery: number | null;
   readonly #members: Member[] = [];
   #leaderIndex = 0;
   #watchedIndex = 2;
+  /** When the watched member joined or restarted; null if it has done neither. */
+  #watchedStartedAt: number | null = null;
   #joinerPorts: MemberAddress = { name: '', client: 0, peer: 0 };
 
-  private constructor(snapshotEvery: number | null) {
+  private constructor(program: string, snapshotEvery: number | null) {
+    this.#program = program;
     this.#snapshotEvery = snapshotEvery;
   }
 
-  static async start(snapshotEvery: number | null = null, count = 3): Promise<EtcdMembers> {
-    const members = new EtcdMembers(snapshotEvery);
+  static async start(program: string, snapshotEvery: number | null = null, count = 3): Promise<EtcdMembers> {
+    const members = new EtcdMembers(program, snapshotEvery);
     try {
       await members.#bootstrap(count);
       return members;
@@ -79,6 +94,12 @@ export class EtcdMembers implements Members {
     return member.child;
   }
 
+  wasStartDelayed(): boolean {
+    return (
+      this.#watchedStartedAt !== null && endsAtPublishTimeout(performance.now() - this.#watchedStartedAt)
+    );
+  }
+
   pause(): void {
     this.#members[this.#watchedIndex]?.child.signal('SIGSTOP');
   }
@@ -92,8 +113,9 @@ export class EtcdMembers implements Members {
   }
 
   restart(): void {
+    this.#watchedStartedAt = performance.now();
     const member = this.#members[this.#watchedIndex];
-    if (member !== undefined) member.child = new Child('etcd', member.args);
+    if (member !== undefined) member.child = new Child(this.#program, member.args);
   }
 
   async compactLogs(): Promise<void> {
@@ -131,6 +153,7 @@ export class EtcdMembers implements Members {
   }
 
   join(): void {
+    this.#watchedStartedAt = performance.now();
     this.#watchedIndex = this.#members.length;
     this.#startMember([...this.#members, this.#joinerPorts], this.#watchedIndex, 'existing');
   }
@@ -188,7 +211,7 @@ export class EtcdMembers implements Members {
       ...(this.#snapshotEvery === null ? [] : ['--snapshot-count', String(this.#snapshotEvery)]),
       ...['--quota-backend-bytes', String(8 * 1024 ** 3)],
     ];
-    this.#members.push({ name, client, peer, args, child: new Child('etcd', args) });
+    this.#members.push({ name, client, peer, args, child: new Child(this.#program, args) });
   }
 
   async #fetchApplied(i: number): Promise<number> {

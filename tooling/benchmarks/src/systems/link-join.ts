@@ -1,6 +1,7 @@
 /**
- * `node link-join.ts SYSTEM SHARE [ROOT]` fills a group with the shop's data once, and then times one join for each task on its input.
- * It limits the loopback device, so it must run in a network namespace of its own.
+ * `node link-join.ts SYSTEM SHARE [PATH]` fills a group with the shop's data once, and then times one join for each task on its input.
+ * PATH is a checkout of Smalti, or etcd's program.
+ * This program limits the loopback device, so it must run in a network namespace of its own.
  */
 import { execFileSync } from 'node:child_process';
 import { networkInterfaces } from 'node:os';
@@ -21,7 +22,7 @@ export interface JoinTask {
 }
 
 const WRITERS = 8;
-const [system, shareText, root = ''] = process.argv.slice(2);
+const [system, shareText, path = ''] = process.argv.slice(2);
 const dataShare = Number(shareText);
 
 function runCommand(line: string): string {
@@ -44,7 +45,7 @@ async function fill(write: (batch: ShopBatch) => Promise<unknown>): Promise<void
 const pairsOf = ({ items }: ShopBatch) => items.map(([key, value]) => [key, JSON.stringify(value)] as const);
 
 async function startFilledSmalti(): Promise<Members> {
-  const members = await SmaltiMembers.start({ root, config: { checkpoints: FULL_COMPACTION } });
+  const members = await SmaltiMembers.start({ root: path, config: { checkpoints: FULL_COMPACTION } });
   const redis = new Redis(members.endpoint.port, '127.0.0.1');
   const client = await connectSmalti(`127.0.0.1:${members.httpPort}`);
   const queue = client.queue<object>('mail');
@@ -59,7 +60,7 @@ async function startFilledSmalti(): Promise<Members> {
 }
 
 async function startFilledEtcd(): Promise<Members> {
-  const members = await EtcdMembers.start(SNAPSHOT_OFTEN);
+  const members = await EtcdMembers.start(path, SNAPSHOT_OFTEN);
   await fill((batch) => members.putAll(pairsOf(batch)));
   return members;
 }

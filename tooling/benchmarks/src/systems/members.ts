@@ -15,6 +15,8 @@ export interface Members {
   readonly watched: Child;
   /** The time from a new member's first sync session until the last call of `applied`. Null or absent if it is unknown. */
   readonly transferMs?: number | null;
+  /** Returns true if the watched member, which has just caught up, has waited for a timeout since its start. */
+  wasStartDelayed?(): boolean;
   /** Suspends the watched member's process. */
   pause(): void;
   resume(): void;

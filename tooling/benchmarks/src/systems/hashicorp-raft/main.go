@@ -9,6 +9,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"reflect"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -70,6 +71,10 @@ func start(p place) *raft.Raft {
 	config.LogLevel = "ERROR"
 	// The maximum that the library allows, so that it sends and stores larger batches.
 	config.MaxAppendEntries = 1024
+	// This option lets the leader fill those batches. Release 1.1.2 lacks it.
+	if option := reflect.ValueOf(config).Elem().FieldByName("BatchApplyCh"); option.IsValid() {
+		option.SetBool(true)
+	}
 	config.SnapshotThreshold = math.MaxUint64
 	store, err := raftboltdb.NewBoltStore(filepath.Join(p.Directory, "log"))
 	must(err)

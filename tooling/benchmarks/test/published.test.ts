@@ -1,0 +1,13 @@
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { PAGE_PATH, readPublishedResults, renderFiles } from '../src/report/publish.ts';
+
+test('the page, its chart and the README show the recorded results', async () => {
+  for (const [path, text] of renderFiles(readPublishedResults()))
+    await expect(text).toMatchFileSnapshot(path);
+});
+
+test("the page's prose quotes no ratio, latency or rate that a new measurement could contradict", () => {
+  const prose = readFileSync(PAGE_PATH, 'utf8').replace(/<!-- measured by .*measured figures -->/s, '');
+  expect(prose.match(/\d\s*(×|%|[mµ]s\b)|\d\s+(\w+\s+)?(a|per)\s+second|(twice|times)\s+as\b/g)).toBeNull();
+});
