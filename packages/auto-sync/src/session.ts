@@ -65,6 +65,10 @@ export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
     this.#candidates = deps.order.flatMap((child) => this.#openChild(child, cx) ?? []);
   }
 
+  get chosenStrategy(): string | undefined {
+    return this.#chosen?.session.chosenStrategy ?? this.#chosen?.strategy.name;
+  }
+
   poll(cx: Context): SessionPoll {
     if (this.#chosen === null) this.#choose(cx);
     const candidate = this.#chosen;

@@ -49,6 +49,8 @@ it('writes only the rows that differ in a restart and in a catch-up, and all if 
   }
   expect(await restart(960)).toBe(12);
   expect(cluster.node('n3').group.status().sync?.totals.done).toBe(1);
+  const { last, totals } = cluster.node('n3').group.status().sync ?? {};
+  expect(last).toEqual({ strategy: 'snapshot-sync', bytes: totals?.bytes });
 
   await cluster.node('n3').close();
   writeFileSync(join(home, 'n3', 'shop.db'), 'no database');

@@ -15,6 +15,8 @@ export function nodeReport(
   roundTrips: Readonly<Record<string, number>>,
 ): NodeReport {
   const { id, incarnation, role, term, leader, committed, applied, log, sync } = status;
+  const catchUp = events.catchUp(sync?.session?.progress ?? null);
+  const chosenStrategy = sync?.session?.chosenStrategy;
   return {
     id,
     incarnation,
@@ -40,7 +42,8 @@ export function nodeReport(
     commands: service.times?.report() ?? null,
     roundTrips,
     followers: role === 'leader' ? status.members.filter((each) => each.id !== id).map(followerReport) : [],
-    catchUp: events.catchUp(sync?.session?.progress ?? null),
+    catchUp: catchUp === null || chosenStrategy === undefined ? catchUp : { ...catchUp, chosenStrategy },
+    ...(sync?.last === undefined ? {} : { lastCatchUp: sync.last }),
     checkpoints: status.checkpoints === null ? null : checkpointReport(status.checkpoints),
     archive: archiveReport(service),
     events: events.reports,

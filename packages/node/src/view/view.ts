@@ -100,6 +100,8 @@ export interface NodeReport {
   /** A leader's view of the other members. */
   readonly followers: readonly FollowerReport[];
   readonly catchUp: CatchUpReport | null;
+  /** The strategy of the last catch-up since the node started, and the bytes that it fetched. */
+  readonly lastCatchUp?: { readonly strategy: string; readonly bytes: number };
   readonly checkpoints: CheckpointReport | null;
   /** Null if the node has no archive; absent if it runs release 0.3.0 or older. */
   readonly archive?: ArchiveReport | null;
@@ -136,6 +138,8 @@ export interface CommandReport {
 /** A sync session, in which a node catches up. */
 export interface CatchUpReport {
   readonly strategy: string;
+  /** The strategy that a `strategy` such as `auto-sync` has chosen. It is set while the session runs. */
+  readonly chosenStrategy?: string;
   readonly phase: string;
   readonly bytesDone: number;
   readonly bytesTotal: number | null;

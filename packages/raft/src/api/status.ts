@@ -82,7 +82,7 @@ export interface GroupStatus {
    * minus `leadMs` if that is present.
    */
   readonly clock: ClockStatus;
-  /** The state of catching up: the active `session`, the last `failure`, and `totals` since the start. */
+  /** The state of catching up: the active `session`, the `strategy` and `bytes` of the `last` catch-up, the last `failure`, and `totals` since the start. */
   readonly sync: SyncStatus | null;
   /** The checkpoints on this node and the one in progress; null if it keeps none. */
   readonly checkpoints: CheckpointStatus | null;

@@ -9,6 +9,8 @@ export interface SyncStatus {
   /** The active session, or null. It is also null during the backoff after all strategies have failed. */
   readonly session: {
     readonly strategy: string;
+    /** The strategy that fetches, such as `snapshot-sync`, once a `strategy` such as `auto-sync` has chosen it. */
+    readonly chosenStrategy?: string;
     readonly epoch: number;
     /** The session's start time, in milliseconds on the monotonic clock. */
     readonly since: number;
@@ -20,6 +22,16 @@ export interface SyncStatus {
     /** The session's latest progress report, or null before the first. */
     readonly progress: SyncProgress | null;
   } | null;
+  /**
+   * The last catch-up since the group was joined, or undefined before the first. A session that failed does not count. One that was
+   * stopped because the node did not need it any more counts if it had fetched something.
+   */
+  readonly last?: {
+    /** The strategy that fetched the data. With `autoSync`, it is the chosen one. */
+    readonly strategy: string;
+    /** The bytes that the strategy reported fetching. */
+    readonly bytes: number;
+  };
   /** The last strategy's error, once all strategies have failed. It is cleared when the gap in the log is closed or a new gap opens. */
   readonly failure: { readonly code: ErrorCode; readonly message: string; readonly strategy: string } | null;
   /** The totals since the group was joined. */

@@ -57,6 +57,7 @@ export class CatchUp {
   #backoffTimer: Timer | null = null;
   #leader: PeerId | null = null;
   #failure: SyncStatus['failure'] = null;
+  #last: SyncStatus['last'];
 
   constructor(
     host: HostContext,
@@ -70,8 +71,9 @@ export class CatchUp {
     this.#counters = counters;
   }
 
-  get status(): Pick<SyncStatus, 'session' | 'failure'> {
-    return { session: this.#session?.status ?? null, failure: this.#failure };
+  get status(): Pick<SyncStatus, 'session' | 'last' | 'failure'> {
+    const status = { session: this.#session?.status ?? null, failure: this.#failure };
+    return this.#last === undefined ? status : { ...status, last: this.#last };
   }
 
   get hasWork(): boolean {
@@ -93,6 +95,8 @@ export class CatchUp {
     const { logger } = this.#host.port.platform;
     if (this.#session !== null) {
       logger.info(`the ${this.#session.strategy} sync session ended: ${why}`, { epoch, why });
+      const { fetched } = this.#session;
+      if (why !== 'disk-full' && fetched.bytes > 0) this.#last = fetched;
     }
     this.close();
     if (why !== 'disk-full') this.#failure = null;
@@ -234,8 +238,10 @@ export class CatchUp {
 
   #onSessionEnded({ engineSession }: Episode, strategy: string, ending: SessionEnding): void {
     const { logger } = this.#host.port.platform;
+    const fetched = this.#session?.fetched;
     this.#session = null;
     if ('done' in ending) {
+      this.#last = fetched;
       this.#counters.done += 1;
       this.close();
       this.#failure = null;

@@ -76,6 +76,7 @@ export class HostedSession {
   /** The local chunks whose read has counted as progress, and the time from which the next one counts. */
   readonly #countedReads = new Set<ChunkName>();
   #nextReadSampleAt = 0;
+  #chosenStrategy: string | null = null;
   #peakBytes = 0;
   #highestVerified: number;
   #isEnded = false;
@@ -227,7 +228,12 @@ export class HostedSession {
     const { epoch, position, ceiling, end: verified, keptBytes } = this.#engineSession.view;
     const { name: strategy } = this.#codecs;
     const [since, progress] = [this.#startedAt, this.#progress];
-    return { strategy, epoch, since, position, ceiling, verified, keptBytes, progress };
+    const chosen = this.#chosenStrategy === null ? {} : { chosenStrategy: this.#chosenStrategy };
+    return { strategy, ...chosen, epoch, since, position, ceiling, verified, keptBytes, progress };
+  }
+
+  get fetched(): NonNullable<SyncStatus['last']> {
+    return { strategy: this.#chosenStrategy ?? this.strategy, bytes: this.#progress?.bytesDone ?? 0 };
   }
 
   get strategy(): string {
@@ -291,7 +297,11 @@ export class HostedSession {
   }
 
   #poll(): boolean {
-    const answer = this.#call('poll', (session, cx) => checkPollResult(session.poll(cx)));
+    const answer = this.#call('poll', (session, cx) => {
+      const result = checkPollResult(session.poll(cx));
+      if (typeof session.chosenStrategy === 'string') this.#chosenStrategy = session.chosenStrategy;
+      return result;
+    });
     if (this.#isEnded || answer === THREW || answer === 'pending') return false;
     if (answer === 'again') return true;
     if ('done' in answer) this.#finish(answer.done);

@@ -75,6 +75,7 @@ describe('a session', () => {
     expect(world.host.status()).toMatchObject({
       session: null,
       failure: null,
+      last: { strategy: 'replay', bytes: 0 },
       totals: { done: 1, entries: 4 },
     });
     expect(world.logTexts('warn')).toEqual([]);
@@ -111,6 +112,21 @@ describe('a session', () => {
     expect(sync.calls.at(-1)).toBe('session 1 close');
     expect(sync.count('session 1 close')).toBe(1);
     expect(world.host.status()).toMatchObject({ session: null, failure: null, totals: { failed: 0 } });
+  });
+
+  it.each([
+    ['replication', 700, { strategy: 'replay', bytes: 700 }],
+    ['replication', 0, undefined],
+    ['disk-full', 700, undefined],
+  ] as const)('that ends by %s after %i bytes leaves %o as the last catch-up', async (why, bytes, last) => {
+    const sync = new ScriptedStrategy('replay');
+    const world = new World([sync]);
+    const { epoch } = world.open();
+    await world.run();
+    sync.cx.report(report(bytes));
+    expect(world.host.status().last).toBeUndefined();
+    world.host.sessionOver(epoch, why);
+    expect(world.host.status().last).toEqual(last);
   });
 
   it('is replaced by one of a newer epoch', async () => {

@@ -158,17 +158,18 @@ function checkpointView(
   };
 }
 
-/** Converts the state sync status for `/status`: the current session, the last failure and the totals. */
+/** Converts the state sync status for `/status`: the current session, the last catch-up, the last failure and the totals. */
 function syncView(sync: SyncStatus | null): Record<string, unknown> | null {
   if (sync === null) return null;
-  const { session, failure, totals } = sync;
-  return { session: session === null ? null : sessionView(session), failure, totals };
+  const { session, last, failure, totals } = sync;
+  return { session: session === null ? null : sessionView(session), last, failure, totals };
 }
 
 function sessionView(session: NonNullable<SyncStatus['session']>): Record<string, unknown> {
-  const { strategy, epoch, position, ceiling, verified, keptBytes, progress } = session;
+  const { strategy, chosenStrategy, epoch, position, ceiling, verified, keptBytes, progress } = session;
   return {
     strategy,
+    chosenStrategy,
     epoch,
     position: position.index,
     ceiling,

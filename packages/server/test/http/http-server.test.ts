@@ -539,7 +539,8 @@ describe('/status', () => {
     };
     group.sync = {
       session: {
-        strategy: 'log-replay',
+        strategy: 'auto-sync',
+        chosenStrategy: 'log-replay',
         epoch: 2,
         since: 12,
         position: cursor(3, 900),
@@ -557,13 +558,15 @@ describe('/status', () => {
           mostHeldBytes: 4_096,
         },
       },
+      last: { strategy: 'snapshot-sync', bytes: 80_000 },
       failure: null,
       totals,
     };
     const { json } = await call('GET', '/status');
     expect(json.sync).toEqual({
       session: {
-        strategy: 'log-replay',
+        strategy: 'auto-sync',
+        chosenStrategy: 'log-replay',
         epoch: 2,
         position: 900,
         ceiling: 950,
@@ -578,6 +581,7 @@ describe('/status', () => {
         mostHeldBytes: 4_096,
         keptBytes: 1_200,
       },
+      last: { strategy: 'snapshot-sync', bytes: 80_000 },
       failure: null,
       totals,
     });

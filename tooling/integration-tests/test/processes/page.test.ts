@@ -75,6 +75,11 @@ describe('the dashboard of a node', needs('chromium'), () => {
     // Stop the writes: they take priority over state sync, and would slow the node that is catching up.
     if (THOROUGH) await dashboard.press('Stop writing');
     await until('it has caught up', async () => (await bar.getAttribute('value')) === '1');
+    await dashboard
+      .node(victim)
+      .getByText(/last catch-up: (log-replay|snapshot-sync), \d/)
+      .waitFor();
+    await saveScreenshot(page, 'caught-up');
     await dashboard.waitForText('All 3 nodes are healthy');
     if (THOROUGH) await everythingElse(dashboard, browser, place, token);
     expect(browser.pageErrors).toEqual([]);

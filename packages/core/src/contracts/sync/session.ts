@@ -40,6 +40,11 @@ export interface SyncCloseContext<Message> {
  */
 export interface SyncSession<Machine extends AnyStateMachine, Message> {
   /**
+   * A session that delegates to another strategy, as that of `autoSync` does, names that strategy here for the node's status. The runtime
+   * reads the name after each `poll`.
+   */
+  readonly chosenStrategy?: string | undefined;
+  /**
    * Advances the session. The runtime calls it before any other method. It calls it again after any other method or context callback, when
    * `context.wakeAfter` expires,
    * and when peer connections, send capacity, `position` or `ceiling` change. It has the same budget per event loop turn as a provider's

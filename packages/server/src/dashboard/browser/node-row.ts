@@ -97,7 +97,9 @@ export class NodeRow {
     const lacks = end === null || newest - end <= Math.max(MAX_HIDDEN_LAG_ENTRIES, rate) ? 0 : newest - end;
     this.#showLog(end, lacks);
     const behind = lacks === 0 ? [] : [`${count(lacks)} entries behind`];
-    setText(this.#factsLine, [...behind, ...describeNode(view, member, condition)].join(' · '));
+    const last = condition === 'killed' ? undefined : report?.lastCatchUp;
+    const caughtUp = last === undefined ? [] : [`last catch-up: ${last.strategy}, ${bytes(last.bytes)}`];
+    setText(this.#factsLine, [...behind, ...describeNode(view, member, condition), ...caughtUp].join(' · '));
     this.#showCatchUp(id, condition === 'killed' ? null : (report?.catchUp ?? null));
     const { memory, disk } = report ?? {};
     this.#memoryGauge.show(
@@ -182,15 +184,16 @@ function describeNode(
 
 function formatProgress(session: CatchUpReport): string {
   const { phase, bytesDone, bytesTotal, partsReused, peers, sources, leftMs, tookMs, outcome } = session;
+  const strategy = session.chosenStrategy ?? session.strategy;
   const from = Object.entries(sources).map(
-    ([peer, items]) => `${formatSyncAmount(items, session.strategy)} from ${peer}`,
+    ([peer, items]) => `${formatSyncAmount(items, strategy)} from ${peer}`,
   );
   const had = from.length === 0 ? '' : `: ${list(from)}`;
   if (outcome === 'done') return `caught up in ${duration(tookMs)}${had}`;
   if (outcome !== null) return `${outcome} after ${duration(tookMs)}${had}`;
   const of = bytesTotal === null ? '' : ` of ${bytes(bytesTotal)}`;
   const parts = [
-    `${phase}, ${bytes(bytesDone)}${of}`,
+    `${strategy}: ${phase}, ${bytes(bytesDone)}${of}`,
     ...(peers.length === 0 ? [] : [`fetching from ${list(peers)}`]),
     ...(from.length === 0 ? [] : [list(from)]),
     ...(partsReused === 0 ? [] : [`${count(partsReused)} chunks reused`]),
