@@ -1077,6 +1077,9 @@ importers:
       '@smalti/adapters':
         specifier: workspace:*
         version: link:../adapters
+      '@smalti/auto-sync':
+        specifier: workspace:*
+        version: link:../auto-sync
       '@smalti/cli':
         specifier: workspace:*
         version: link:../cli
@@ -1092,6 +1095,9 @@ importers:
       '@smalti/keyspace':
         specifier: workspace:*
         version: link:../keyspace
+      '@smalti/log-replay':
+        specifier: workspace:*
+        version: link:../log-replay
       '@smalti/machine':
         specifier: workspace:*
         version: link:../machine
@@ -1101,21 +1107,36 @@ importers:
       '@smalti/platform-node':
         specifier: workspace:*
         version: link:../platform-node
+      '@smalti/raft':
+        specifier: workspace:*
+        version: link:../raft
       '@smalti/server':
         specifier: workspace:*
         version: link:../server
       '@smalti/simulator':
         specifier: workspace:*
         version: link:../simulator
+      '@smalti/snapshot-sync':
+        specifier: workspace:*
+        version: link:../snapshot-sync
+      '@smalti/storage-chunks':
+        specifier: workspace:*
+        version: link:../storage-chunks
       '@smalti/storage-memory':
         specifier: workspace:*
         version: link:../storage-memory
       '@smalti/storage-s3':
         specifier: workspace:*
         version: link:../storage-s3
+      '@smalti/storage-wal':
+        specifier: workspace:*
+        version: link:../storage-wal
       '@smalti/transport-memory':
         specifier: workspace:*
         version: link:../transport-memory
+      '@smalti/transport-ws':
+        specifier: workspace:*
+        version: link:../transport-ws
     devDependencies:
       '@fastify/cookie':
         specifier: 'catalog:'

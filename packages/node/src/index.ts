@@ -1,4 +1,11 @@
 export { KvCapture, KvMachine } from '@smalti/keyspace';
+export type {
+  CheckpointStoreContext,
+  LogStoreContext,
+  PluginFactory,
+  StoreContext,
+  TransportHub,
+} from '@smalti/raft';
 export { adaptMeter, adaptTracer } from './embedded/adapt-telemetry.ts';
 export type { MemberOptions, ServerOptions, TlsOptions } from './embedded/generated/options.ts';
 export { type Member, openMember } from './embedded/open-member.ts';
@@ -17,15 +24,7 @@ export type {
   NodeMachine,
 } from './machine/node-machine.ts';
 export { type MetricDescription, metricDescriptions } from './metrics/metric-reference.ts';
-export type {
-  CheckpointStoreContext,
-  LogStoreContext,
-  PluginFactory,
-  Plugins,
-  StoreContext,
-  TransportContext,
-  TransportHub,
-} from './plugins/kinds.ts';
+export type { Plugins, TransportContext } from './plugins/kinds.ts';
 export type { PluginStatus } from './plugins/node-plugins.ts';
 export { KvNode, type NodeEvents } from './runtime/kv-node.ts';
 export type { NodeDeps } from './runtime/node-deps.ts';

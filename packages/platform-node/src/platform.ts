@@ -1,6 +1,7 @@
 import {
   type Clock,
   type Compressor,
+  type Disk,
   type Hasher,
   type Logger,
   type Meter,
@@ -10,6 +11,7 @@ import {
 } from '@smalti/core';
 import { nodeClock } from './clock.ts';
 import { nodeCompressor } from './compressor.ts';
+import { openDisk } from './disk/node-disk.ts';
 import { nodeHasher } from './hasher.ts';
 import { processHeap } from './heap.ts';
 import { type LoggerLike, toLogger } from './logger.ts';
@@ -17,7 +19,7 @@ import { nodeRandom } from './random.ts';
 import { NodeScheduler } from './scheduler.ts';
 import { vmWatchdog } from './watchdog.ts';
 
-/** All platform ports (interfaces to the host) except the disk, which is opened per directory: see `openDisk`. */
+/** The platform ports, which are the interfaces to the host. */
 export interface NodePlatform {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
@@ -36,6 +38,8 @@ export interface NodePlatform {
     | undefined;
   /** The used bytes and the limit of the heap, both without the young generation. Always set by {@link nodePlatform}. */
   readonly heap?: { readonly lasting: number; readonly limit: number } | undefined;
+  /** Opens a directory as a disk, and creates it if needed. Always set by {@link nodePlatform}. */
+  readonly openDisk?: ((directory: string) => Promise<Disk>) | undefined;
 }
 
 /** The options of {@link nodePlatform}. */
@@ -69,6 +73,7 @@ export function nodePlatform(options: NodePlatformOptions = {}): NodePlatform {
     compressor: nodeCompressor,
     watchdog: vmWatchdog(),
     heap: processHeap,
+    openDisk,
   };
 }
 

@@ -9,6 +9,7 @@ export type {
   RootReport,
   TakenCheckpoint,
 } from './api/checkpoints.ts';
+export type { ComposedJoinOptions, ComposedNode, ComposeOptions } from './api/composed-node.ts';
 export { largeCommandBytes } from './api/defaults.ts';
 export { GroupError, Overloaded, type OverloadFacts } from './api/errors.ts';
 export type { CatchUpEvent, EventOptions, GroupEvent, GroupEventBody } from './api/events.ts';
@@ -46,6 +47,13 @@ export type {
   Timing,
 } from './api/options.ts';
 export type {
+  CheckpointStoreContext,
+  LogStoreContext,
+  PluginFactory,
+  StoreContext,
+  TransportHub,
+} from './api/plugin-factories.ts';
+export type {
   CommandPreparer,
   MachineFork,
   PreparationLimits,
@@ -72,6 +80,7 @@ export type {
 export type { AnyStateSync, SyncStatus, SyncTotals } from './api/sync.ts';
 export type { GroupTopics, TopicInterest, TopicListener, TopicMessageId, TopicPeer } from './api/topics.ts';
 export type { Position, Reached, When } from './api/when.ts';
+export { composeNode } from './compose-node.ts';
 export type { ChangeRefusalReason, MemberChange } from './engine/membership/membership.ts';
 export { type CalendarLeadChange, decodeCalendarLeadChange } from './engine/time/calendar.ts';
 export {

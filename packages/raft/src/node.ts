@@ -18,6 +18,7 @@ import {
   diagnosticsOf,
 } from '@smalti/core/internal';
 import {
+  type CheckpointOptions,
   type CheckpointOwner,
   checkCheckpointPlugins,
   type ResolvedCheckpointOptions,
@@ -57,7 +58,7 @@ const NO_COMPACTION_WARNING =
   'the log is not compacted: it is on disk, but its checkpoints are in memory, or in a store not yet shown to be durable';
 
 /**
- * Creates a node from a log store, a transport and a platform.
+ * Creates a node from a platform, and a log store and a transport that are already open. `composeNode` opens them itself.
  *
  * @throws PluginMismatch `PLUGIN_MISMATCH` if the store or the transport is not a compatible plugin of that kind.
  */
@@ -68,7 +69,14 @@ export function createNode(options: NodeOptions): SmaltiNode {
 // biome-ignore lint/suspicious/noExplicitAny: groups of every type of machine live side by side
 type AnyGroup = Group<any, any, any>;
 
-class Node implements SmaltiNode {
+/** Opens a group's checkpoint store once the node has accepted the group, so that a refused group claims no directory. */
+export interface CheckpointOpener {
+  open(owner: CheckpointOwner): Promise<CheckpointOptions>;
+  /** Closes the store, if it was opened, after a failed join. */
+  abandon(): Promise<void>;
+}
+
+export class Node implements SmaltiNode {
   readonly boot: BootNonce;
   readonly failed: Promise<SmaltiError>;
   readonly #options: NodeOptions;
@@ -140,8 +148,15 @@ class Node implements SmaltiNode {
     return groups.find((id) => this.#options.store.groups.includes(id)) ?? (groups[0] as GroupId);
   }
 
-  async join<Command, Query, Result>(
+  join<Command, Query, Result>(
     join: JoinOptions<Command, Query, Result>,
+  ): Promise<Group<Command, Query, Result>> {
+    return this.joinGroup(join, null);
+  }
+
+  protected async joinGroup<Command, Query, Result>(
+    join: JoinOptions<Command, Query, Result>,
+    opener: CheckpointOpener | null,
   ): Promise<Group<Command, Query, Result>> {
     if (this.#fault !== null) throw this.#fault;
     if (this.#closePromise !== null) throw new SmaltiError('GROUP_CLOSED', 'the node was closed');
@@ -156,7 +171,13 @@ class Node implements SmaltiNode {
     const slot = this.#chooseStoredGroupId(groups);
     const known = groups.map((id) => this.#groups.get(id)).find((group) => group !== undefined);
     if (known !== undefined) return known as Promise<Group<Command, Query, Result>>;
-    const opening = this.#logOperationQueue.then(() => this.#openGroup(join, machine, groups, slot));
+    let opening = this.#logOperationQueue.then(() => this.#openGroup(join, machine, groups, slot, opener));
+    if (opener !== null) {
+      opening = opening.catch(async (error: unknown) => {
+        await opener.abandon();
+        throw error;
+      });
+    }
     this.#logOperationQueue = opening.catch(() => {});
     this.#groups.set(slot, opening);
     opening.catch(() => this.#groups.delete(slot));
@@ -168,6 +189,7 @@ class Node implements SmaltiNode {
     machine: CheckedMachine<C, Q, R>,
     groups: GroupId[],
     slot: GroupId,
+    opener: CheckpointOpener | null,
   ): Promise<Group<C, Q, R>> {
     const { network, platform, store, transport } = this.#options;
     const named = parsePeers(join.peers ?? {});
@@ -186,18 +208,19 @@ class Node implements SmaltiNode {
     const timing = resolveTiming(join.timing);
     const leaseMs = resolveLeaseMs(join.reads, timing);
     const limits = resolveLimits(join.limits, transport.maxMessageBytes);
-    const given = join.checkpoints && {
-      ...join.checkpoints,
-      store: this.#spaceReclaimer.watch(checkedSnapshotStore(join.checkpoints.store, platform)),
+    refuseOtherMachine(join, slot, this.#rollbackDetector.groupIdInputs);
+    const isNew = !store.groups.includes(slot);
+    if (isNew) await this.#checkOtherLogs(join, slot);
+    const opened = opener === null ? join.checkpoints : await opener.open(this.ownerOf(join));
+    const given = opened && {
+      ...opened,
+      store: this.#spaceReclaimer.watch(checkedSnapshotStore(opened.store, platform)),
     };
     const paging = resolvePaging(given, machine, platform.hasher);
     const checkpoints = given === undefined ? null : resolveCheckpointOptions(given, store, paging);
     machine.views = paging?.views ?? null;
     diagnosticsOf(machine.inner)?.warnTo(platform.logger);
     if (checkpoints?.compactsLog === false) platform.logger.warn(NO_COMPACTION_WARNING);
-    refuseOtherMachine(join, slot, this.#rollbackDetector.groupIdInputs);
-    const isNew = !store.groups.includes(slot);
-    if (isNew) await this.#checkOtherLogs(join, slot);
     // Record the signatures only if the group id was derived from them. An id given by the `group` option proves nothing about the
     // signatures.
     const { group: _, ...derivedOnly } = join;

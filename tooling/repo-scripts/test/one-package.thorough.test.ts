@@ -11,6 +11,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { freePort } from '@smalti/config/free-port';
 import { buildSync } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { bundleApp, installInto } from '../src/runtimes/bundles.ts';
@@ -57,6 +58,24 @@ it('type-checks under node16, both imported and required', () => {
   ];
   expect(run(project, join(root, 'node_modules/typescript/bin/tsc'), ...options, 'a.cts', 'b.mts')).toBe('');
 });
+
+it('compiles and runs the composed cluster of the guide', async () => {
+  const guide = readFileSync(join(root, 'docs/toolkit/embedding.md'), 'utf8');
+  let program = /^```ts run\n(.*?)^```$/ms.exec(guide)?.[1] ?? '';
+  for (const port of [':9001', ':9002', ':9003']) program = program.replace(port, `:${await freePort()}`);
+  writeFileSync(join(project, 'composed.mts'), program);
+  const types = ['--types', 'node', '--typeRoots', join(root, 'node_modules/@types')];
+  run(
+    project,
+    join(root, 'node_modules/typescript/bin/tsc'),
+    '--strict',
+    '--module',
+    'node16',
+    ...types,
+    'composed.mts',
+  );
+  expect(run(project, 'composed.mjs')).toMatch(/^snapshot-sync fetched \d{5} bytes\nedit 99$/);
+}, 120_000);
 
 it('require and import give the same classes', () => {
   expect(

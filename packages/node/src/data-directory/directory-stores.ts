@@ -3,22 +3,23 @@ import { join, resolve as resolvePath } from 'node:path';
 import { type Disk, type DiskError, type LogStore, SmaltiError, type SnapshotStore } from '@smalti/core';
 import { IDENTITY_FILE } from '@smalti/core/steps';
 import { findHolder, LOCK_FILE_PREFIX, openDisk } from '@smalti/platform-node';
-import type { Platform } from '@smalti/raft';
-import { chunkFiles, openChunks } from '@smalti/storage-chunks';
-import { openWal, type WalOptions, walFiles } from '@smalti/storage-wal';
 import type {
   CheckpointStoreContext,
   LogStoreContext,
+  Platform,
   PluginFactory,
   StoreContext,
-} from '../plugins/kinds.ts';
+} from '@smalti/raft';
+import { BUILT_IN_STORES, type StoreRecord } from '@smalti/raft/internal';
+import { chunkFiles, openChunks } from '@smalti/storage-chunks';
+import { openWal, type WalOptions, walFiles } from '@smalti/storage-wal';
 import type { NodePlugins } from '../plugins/node-plugins.ts';
 import { makeDirectory } from './create.ts';
 import { FileWatch, type WatchPorts } from './file-watch.ts';
 import { isNodeFile, NODE_FILES, NODE_FOLDERS, NODE_LOCK, PLUGIN_FILES } from './layout.ts';
 import type { StartWatch } from './start-watch.ts';
 import { CopyFailed, StoreCopy } from './store-copy.ts';
-import { readStoreRecord, type StoreRecord, writeStoreRecord } from './store-record.ts';
+import { readStoreRecord, writeStoreRecord } from './store-record.ts';
 import { WatchedDisk, watchPluginFiles, withholdWrites } from './watched-stores.ts';
 
 /**
@@ -27,7 +28,7 @@ import { WatchedDisk, watchPluginFiles, withholdWrites } from './watched-stores.
  */
 const STORE_KINDS = {
   logStore: {
-    builtIn: '@smalti/storage-wal',
+    builtIn: BUILT_IN_STORES.logStore.name,
     identity: walFiles.identityPrefix,
     file: PLUGIN_FILES.logStore,
     omitted: new Set<string>([
@@ -36,7 +37,7 @@ const STORE_KINDS = {
     ]),
   },
   checkpointStore: {
-    builtIn: '@smalti/storage-chunks',
+    builtIn: BUILT_IN_STORES.checkpointStore.name,
     identity: chunkFiles.identityPrefix,
     file: PLUGIN_FILES.checkpointStore,
     omitted: new Set<string>([NODE_LOCK, NODE_FOLDERS.lostAndFound]),

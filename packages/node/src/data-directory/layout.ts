@@ -4,13 +4,14 @@
  */
 import { IDENTITY_FILE } from '@smalti/core/steps';
 import { LOCK_FILE_PREFIX } from '@smalti/platform-node';
+import { STORE_PATHS } from '@smalti/raft/internal';
 import { chunkFiles } from '@smalti/storage-chunks';
 import { walFiles } from '@smalti/storage-wal';
 
 /** The files that a node keeps beside its log. While one is being replaced, its new content is in `NAME.new`. */
 export const NODE_FILES = {
   /** Records which store plugin wrote the directory. The built-in stores have their `identity` file instead. */
-  storeRecord: 'store.json',
+  storeRecord: STORE_PATHS.record,
   /** Holds the signature of a custom state machine, which the log does not record. A node that runs the keyspace has none. */
   machineRecord: 'machine',
   /** Holds the id of a node without a peer port, which a later start with a port would otherwise derive from the address. */
@@ -28,7 +29,7 @@ export const NODE_FILES = {
 } as const;
 
 export const NODE_FOLDERS = {
-  checkpoints: 'checkpoints',
+  checkpoints: STORE_PATHS.checkpoints,
   /** Only the state machine knows the names in this folder. */
   machineState: 'machine-state',
   /** Holds the states that diverged from the majority's. */
@@ -42,9 +43,12 @@ export const NODE_FOLDERS = {
 } as const;
 
 /** The names of `StoreContext.file`. A store plugin may add suffixes to them. */
-export const PLUGIN_FILES = { logStore: 'log.db', checkpointStore: 'checkpoints.db' } as const;
+export const PLUGIN_FILES = {
+  logStore: STORE_PATHS.logStore,
+  checkpointStore: STORE_PATHS.checkpointStore,
+} as const;
 /** The name of the lock on a store's directory, and of the file that identifies its holder. The built-in stores take this lock too. */
-export const NODE_LOCK = 'lock';
+export const NODE_LOCK = STORE_PATHS.lock;
 /** The empty file on which the operating system holds that lock. */
 export const HELD_LOCK_FILE = LOCK_FILE_PREFIX + NODE_LOCK;
 /** Matches the files of diverged states. A name consists of the checkpoint's log index and its root hash. */

@@ -1,17 +1,7 @@
-import { type PluginDescriptor, SmaltiError } from '@smalti/core';
-import { checkDescriptor } from '@smalti/core/internal';
-import type { Platform } from '@smalti/raft';
-import {
-  descriptorOf,
-  OPENED_PLUGIN_CHECKS,
-  PLUGIN_KINDS,
-  type PluginFactory,
-  type PluginKindName,
-  type Plugins,
-} from './kinds.ts';
-
-/** How long a plugin that was refused may take to close. */
-const MAX_CLOSE_MS = 5_000;
+import type { PluginDescriptor } from '@smalti/core';
+import type { Platform, PluginFactory } from '@smalti/raft';
+import { descriptorOf, openPlugin } from '@smalti/raft/internal';
+import { PLUGIN_KINDS, type PluginKindName, type Plugins } from './kinds.ts';
 
 /** A plugin that a node uses, as the status lists it. */
 export interface PluginStatus {
@@ -42,23 +32,14 @@ export class NodePlugins {
     factory: PluginFactory<Context, Plugin>,
     context: Context,
   ): Promise<Plugin> {
-    try {
-      const isClass = /^class\b/.test(Function.prototype.toString.call(factory));
-      const plugin: Plugin = isClass
-        ? Reflect.construct(factory, [context])
-        : await Reflect.apply(factory, undefined, [context]);
-      checkDescriptor(descriptorOf(plugin), PLUGIN_KINDS[kind].contract);
-      this.use(kind, [plugin]);
-      const check = OPENED_PLUGIN_CHECKS[kind];
-      try {
-        return check === undefined ? plugin : (check(plugin as never, context as Platform) as Plugin);
-      } catch (error) {
-        await closeRefused(kind, plugin, context as Platform);
-        throw error;
-      }
-    } catch (error) {
-      throw toPluginError(kind, factory, error);
-    }
+    const plugin = await openPlugin(
+      kind,
+      PLUGIN_KINDS[kind].contract,
+      factory,
+      context as Context & Platform,
+    );
+    this.use(kind, [plugin]);
+    return plugin;
   }
 
   /** Lists these plugins in the status, in place of the configured value. */
@@ -75,35 +56,4 @@ export class NodePlugins {
         .map(({ name, version }) => ({ kind, name, version })),
     );
   }
-}
-
-/** Closes a plugin that was refused, so that it keeps neither its lock nor its port. Its `close` may be wrong too. */
-export function closeRefused(kind: PluginKindName, plugin: unknown, { clock }: Platform): Promise<void> {
-  return new Promise((resolve) => {
-    const timer = clock.setTimer(MAX_CLOSE_MS, resolve);
-    const done = (): void => {
-      timer.cancel();
-      resolve();
-    };
-    const close = async (): Promise<void> => {
-      await (plugin as { close(done: () => void): unknown }).close(done);
-      // A store calls `done` itself.
-      if (kind === 'transport') done();
-    };
-    close().catch(done);
-  });
-}
-
-/** Adds the name of the `plugins` option to an error that would not otherwise point the user to that option. */
-function toPluginError(
-  kind: PluginKindName,
-  factory: { name: string; length: number },
-  error: unknown,
-): unknown {
-  if (error instanceof SmaltiError && error.code !== 'PLUGIN_MISMATCH') return error;
-  const reason = error instanceof Error ? error.message : String(error);
-  const advice =
-    factory.length > 2 ? `. It takes ${factory.length} arguments, but is called with one object` : '';
-  const message = `plugins.${kind}: ${factory.name || 'the function'} failed: ${reason}${advice}`;
-  return new SmaltiError('PLUGIN_MISMATCH', message, { cause: error, details: { kind } });
 }

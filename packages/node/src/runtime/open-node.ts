@@ -10,6 +10,7 @@ import {
 } from '@smalti/core';
 import { deriveGroupId } from '@smalti/core/internal';
 import { createNode, type Platform, type SmaltiNode } from '@smalti/raft';
+import { closeRefused, isHub } from '@smalti/raft/internal';
 import { MemorySnapshotStore, memoryStore } from '@smalti/storage-memory';
 import type { WsTransport } from '@smalti/transport-ws';
 import type { DirectoryStores } from '../data-directory/directory-stores.ts';
@@ -17,8 +18,8 @@ import type { RetryWhileFull } from '../data-directory/disk-full-retry.ts';
 import { machineMismatch, recordedMachine, recordMachine } from '../data-directory/machine-record.ts';
 import { KEYSPACE_SIGNATURE } from '../machine/node-machine.ts';
 import type { NodeTls } from '../network/node-tls.ts';
-import { isHub, type TransportContext } from '../plugins/kinds.ts';
-import { closeRefused, type NodePlugins } from '../plugins/node-plugins.ts';
+import type { TransportContext } from '../plugins/kinds.ts';
+import type { NodePlugins } from '../plugins/node-plugins.ts';
 import { MIN_KEY_BYTES } from '../settings/key-file.ts';
 import { type SettingsOrigin, settingName } from '../settings/schema.ts';
 import type { AllSettings } from '../settings/settings.ts';

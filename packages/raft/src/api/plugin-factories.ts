@@ -1,0 +1,49 @@
+import type { Disk, GroupId, Incarnation, PeerId, Transport } from '@smalti/core';
+import type { Platform } from './options.ts';
+
+/** Where a store keeps its data. A store uses whichever of `directory`, `disk` and `file` suits it. */
+export interface StoreContext extends Platform {
+  /** The path of the store's directory. */
+  readonly directory: string;
+  /** The same directory, through the `Disk` port. */
+  readonly disk: Disk;
+  /** A path in that directory, for a store that needs one file. The store may also create files that add a suffix to this name. */
+  readonly file: string;
+  /**
+   * The original directory. Only `doctor` and `recover` set it, for which `directory` may be a temporary copy. A store that keeps data
+   * elsewhere should then derive that location from this path, open it read-only, and expect that a node may be using it.
+   */
+  readonly copyOf?: string;
+}
+
+/** The argument of `plugins.logStore`. */
+export interface LogStoreContext extends StoreContext {
+  /** The node that owns the store. */
+  readonly node: PeerId;
+  /**
+   * Throws if the store's groups are not this node's. The node checks this too, but a store can call this function earlier, before it
+   * changes anything.
+   */
+  readonly accept: (groups: readonly GroupId[]) => void;
+  /** Reports the bytes of the log read so far, and the total. */
+  readonly progress: (done: number, all: number) => void;
+}
+
+/** The argument of `plugins.checkpointStore`. */
+export interface CheckpointStoreContext extends StoreContext {
+  /** The node and the group whose checkpoints the store holds. */
+  readonly owner: { readonly node: PeerId; readonly incarnation: Incarnation; readonly group: GroupId };
+}
+
+/** A function or class that creates a plugin. The node calls it once, and closes the result when it stops. */
+export type PluginFactory<Context, Plugin> =
+  | ((context: Context) => Plugin | Promise<Plugin>)
+  | (new (
+      context: Context,
+    ) => Plugin);
+
+/** Connects the nodes of one process, as `memoryHub` does. */
+export interface TransportHub {
+  /** Creates the transport of the node at `address`. */
+  transport(address: string, ports: Platform): Transport;
+}

@@ -1,0 +1,18 @@
+/** These exports exist for Smalti's own packages, and may change in any release. */
+export {
+  checkFactory,
+  closeRefused,
+  createStrategies,
+  descriptorOf,
+  FACTORY_KINDS,
+  type FactoryKind,
+  isHub,
+  openPlugin,
+} from './plugins/factories.ts';
+export {
+  BUILT_IN_STORES,
+  formatStoreRecord,
+  parseStoreRecord,
+  STORE_PATHS,
+  type StoreRecord,
+} from './plugins/store-record.ts';

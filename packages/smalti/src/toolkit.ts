@@ -1,0 +1,15 @@
+/** `composeNode` and the built-in plugins, for programs that install only the package `smalti`. */
+export { autoSync } from '@smalti/auto-sync';
+export { logReplay } from '@smalti/log-replay';
+export { nodePlatform } from '@smalti/platform-node';
+export {
+  type ComposedJoinOptions,
+  type ComposedNode,
+  type ComposeOptions,
+  composeNode,
+  type Group,
+} from '@smalti/raft';
+export { snapshotSync } from '@smalti/snapshot-sync';
+export { openChunks } from '@smalti/storage-chunks';
+export { openWal } from '@smalti/storage-wal';
+export { wsTransport } from '@smalti/transport-ws';

@@ -1,0 +1,189 @@
+import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { silentLogger, toNetworkId, toPeerId } from '@smalti/core';
+import { logReplay } from '@smalti/log-replay';
+import { defineService, mapOf } from '@smalti/machine';
+import type { LogStoreContext, Plugins } from '@smalti/node';
+import { nodePlatform, openDisk } from '@smalti/platform-node';
+import { type ComposedNode, type ComposeOptions, composeNode, createNode } from '@smalti/raft';
+import { snapshotSync } from '@smalti/snapshot-sync';
+import { openChunks } from '@smalti/storage-chunks';
+import { MemorySnapshotStore, memoryStore } from '@smalti/storage-memory';
+import { openSqlite } from '@smalti/storage-sqlite';
+import { openWal } from '@smalti/storage-wal';
+import { memoryHub } from '@smalti/transport-memory';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+
+const KEY = '32 random bytes from a secret store';
+const platform = nodePlatform({ logger: silentLogger });
+// All tests share the hub, so a transport that stays open makes the next start fail.
+const hub = memoryHub(platform);
+const options = { firstSegmentBytes: 64 * 1024 };
+const smallWal: NonNullable<Plugins['logStore']> = (context) => openWal({ ...context, options });
+const book = defineService({
+  name: 'example.com/guest-book',
+  state: { guests: mapOf<boolean>() },
+  commands: { sign: ({ guests }, guest: string) => guests.set(guest, true) },
+  queries: { hasSigned: ({ guests }, guest: string) => guests.get(guest) },
+});
+
+let home: string;
+let data: string;
+beforeEach(() => {
+  home = mkdtempSync(join(tmpdir(), 'smalti-compose-'));
+  data = join(home, 'n1');
+});
+afterEach(() => rmSync(home, { recursive: true }));
+
+function compose(changed: Partial<ComposeOptions['plugins']> = {}, others = {}): Promise<ComposedNode> {
+  const plugins = { logStore: smallWal, checkpointStore: openChunks, transport: hub, ...changed };
+  return composeNode({ id: 'n1', data, listen: 'n1', platform, plugins, ...others });
+}
+
+function groupOptions() {
+  const sync = [logReplay(), snapshotSync()];
+  return { keys: [KEY], machine: book(), sync, peers: { n1: 'n1' }, bootstrap: true, leadAloneAtOnce: true };
+}
+
+async function expectRefusal(start: Promise<unknown>, code: string, text: string): Promise<void> {
+  await expect(start).rejects.toMatchObject({ code, message: expect.stringContaining(text) });
+}
+
+describe('composeNode', () => {
+  it('opens the log and the checkpoints of a node that was wired by hand', async () => {
+    const store = await openWal({ ...platform, disk: await openDisk(data), node: toPeerId('n1'), options });
+    const wired = createNode({
+      network: toNetworkId('example'),
+      platform,
+      store,
+      transport: hub.transport('n1'),
+    });
+    const names = { ...groupOptions(), keys: [new TextEncoder().encode(KEY)] };
+    const disk = await openDisk(join(data, 'checkpoints'));
+    const checkpoints = { store: await openChunks({ ...platform, disk, owner: wired.ownerOf(names) }) };
+    const before = await wired.join({ ...names, checkpoints });
+    await before.when.online();
+    await before.execute(book.command('sign', 'Ada'));
+    await before.checkpoints.take();
+    await wired.close();
+
+    {
+      await using withoutNetwork = await compose();
+      await expectRefusal(withoutNetwork.join(groupOptions()), 'STORAGE_FOREIGN', 'network');
+    }
+    await using node = await compose({}, { network: 'example' });
+    const group = await node.join({ ...groupOptions(), sync: [logReplay, snapshotSync] });
+    await group.when.online();
+    expect(group.status().checkpoints?.kept).toHaveLength(1);
+    expect((await group.query(book.query('hasSigned', 'Ada'))).result).toBe(true);
+  });
+
+  it.each([
+    ['openWal', smallWal],
+    ['memoryStore, which has no lock', memoryStore],
+  ])('locks the directory until it is closed, with %s', async (_, logStore) => {
+    const first = await compose({ logStore });
+    await expectRefusal(compose({ logStore }, { listen: 'other' }), 'STORAGE_LOCKED', data);
+    await first.close();
+    await using second = await compose({ logStore }, { listen: 'other' });
+    expect(second.address).toBe('other');
+  });
+
+  it('refuses the directory of another node or store, and leaves it as it was', async () => {
+    {
+      await using node = await compose();
+      await node.join(groupOptions());
+    }
+    const files = readdirSync(data);
+    await expectRefusal(compose({}, { id: 'n2' }), 'STORAGE_FOREIGN', 'n1');
+    await expectRefusal(
+      compose({ logStore: openSqlite }),
+      'STORAGE_FOREIGN',
+      'written by @smalti/storage-wal',
+    );
+    expect(readdirSync(data)).toEqual(files);
+    await using node = await compose({ checkpointStore: MemorySnapshotStore });
+    await expectRefusal(node.join(groupOptions()), 'STORAGE_FOREIGN', 'written by @smalti/storage-chunks');
+  });
+
+  it('records a store plugin, and notices that its log is lost', async () => {
+    await (await compose({ logStore: openSqlite })).close();
+    for (const logStore of [smallWal, memoryStore])
+      await expectRefusal(compose({ logStore }), 'STORAGE_FOREIGN', 'written by @smalti/storage-sqlite');
+    await (await compose({ logStore: openSqlite })).close();
+    for (const name of readdirSync(data)) if (name.startsWith('log.db')) rmSync(join(data, name));
+    await expectRefusal(compose({ logStore: openSqlite }), 'STORAGE_FOREIGN', 'written for incarnation');
+  });
+
+  it('closes the store and the transport after a failed start', async () => {
+    async function newerWal(context: LogStoreContext) {
+      const store = await openWal({ ...context, options });
+      return Object.assign(store, { descriptor: { ...store.descriptor, contractVersion: 2 } });
+    }
+    await expectRefusal(compose({ logStore: newerWal }), 'PLUGIN_MISMATCH', 'upgrade @smalti/core');
+    await expectRefusal(compose({}, { markEveryMs: 0 }), 'BAD_OPTION', 'markEveryMs');
+    await (await compose()).close();
+  });
+
+  it.each([
+    [{ logStore: 'wal' }, {}, 'import the package'],
+    [{ logStore: Promise.resolve() }, {}, 'without calling it'],
+    [{ transport: undefined }, {}, 'such as wsTransport'],
+    [{ strategies: [] }, {}, 'node.join as sync'],
+    [{}, { transport: hub }, 'as plugins.transport'],
+    [{}, { key: KEY }, 'node.join as keys'],
+    [{}, { netwrok: 'a' }, 'did you mean network?'],
+    [{}, { id: undefined }, "option id: must be a string such as 'n1'"],
+    [{}, { id: 'node 1' }, '"node 1"'],
+    [{}, { listen: 9001 }, 'but is 9001'],
+    [{}, { platform: nodePlatform }, 'nodePlatform()'],
+  ])('explains mistake %# before it creates the directory', async (plugins, others, text) => {
+    await expectRefusal(compose(plugins as object, others), 'BAD_OPTION', text);
+    expect(existsSync(data)).toBe(false);
+  });
+});
+
+describe('join of a composed node', () => {
+  it('opens one checkpoint store for each group, and closes it if the join fails', async () => {
+    await using node = await compose();
+    await expectRefusal(
+      node.join({ ...groupOptions(), checkpoints: { everyBytes: 1 } }),
+      'BAD_OPTION',
+      'everyBytes',
+    );
+    const [first, again] = await Promise.all([node.join(groupOptions()), node.join(groupOptions())]);
+    expect(again).toBe(first);
+    const other = { ...groupOptions(), keys: [`another ${KEY}`] };
+    await expectRefusal(node.join(other), 'STORAGE_FOREIGN', 'its own checkpoints.directory');
+    await node.join({ ...other, checkpoints: { directory: join(data, 'other') } });
+    expect(readdirSync(join(data, 'other'))).toContain('identity');
+  });
+
+  it('explains mistakes before it claims a directory', async () => {
+    await using node = await compose({ logStore: memoryStore });
+    for (const [mistake, text] of [
+      [{ key: KEY }, 'did you mean keys?'],
+      [{ keys: KEY }, 'such as [key]'],
+      [{ keys: ['short'] }, 'at least 16'],
+      [{ machine: book }, 'call a definition'],
+      [{ sync: logReplay() }, 'must be a list'],
+      [{ peers: ['n1'] }, 'ids to addresses'],
+      [{ peers: { n2: 'n2' } }, 'must also list this node'],
+    ] as [object, string][])
+      await expectRefusal(node.join({ ...groupOptions(), ...mistake }), 'BAD_OPTION', text);
+    expect(existsSync(join(data, 'checkpoints'))).toBe(false);
+  });
+
+  it('takes no checkpoints without a factory or a store', async () => {
+    await using node = await compose({ logStore: memoryStore, checkpointStore: undefined });
+    await expectRefusal(
+      node.join({ ...groupOptions(), checkpoints: {} }),
+      'BAD_OPTION',
+      'plugins.checkpointStore',
+    );
+    const group = await node.join(groupOptions());
+    await group.when.online();
+    expect(group.status().checkpoints).toBeNull();
+  });
+});
