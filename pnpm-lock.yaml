@@ -2123,9 +2123,18 @@ importers:
       '@smalti/wire':
         specifier: workspace:^
         version: link:../../packages/wire
+      '@types/express-session':
+        specifier: 'catalog:'
+        version: 1.19.0
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
+      create-smalti-plugin:
+        specifier: workspace:^
+        version: link:../../packages/create-smalti-plugin
+      express-session:
+        specifier: 'catalog:'
+        version: 1.19.0
       smalti:
         specifier: workspace:^
         version: link:../../packages/smalti

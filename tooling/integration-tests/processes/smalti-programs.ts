@@ -11,7 +11,7 @@ const PACKAGE = resolve(import.meta.dirname, '../../../packages/smalti');
 /** Returns the README's example programs, in order. */
 export function programsOfReadme(): readonly string[] {
   const readme = readFileSync(join(PACKAGE, 'README.md'), 'utf8');
-  return [...readme.matchAll(/```js\n(.*?)```/gs)].map(([, program = '']) => program);
+  return [...readme.matchAll(/```[jt]s\n(.*?)```/gs)].map(([, program = '']) => program);
 }
 
 /** A process that runs a program. */

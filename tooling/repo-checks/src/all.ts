@@ -11,6 +11,7 @@ import {
 } from './imports.ts';
 import { checkFolderCycles, checkFolderSizes, checkLayers } from './layout.ts';
 import { checkManifests } from './manifests.ts';
+import { checkPackageReadmes } from './package-readmes.ts';
 import { checkPortBypasses } from './ports.ts';
 import type { Repository, Violation } from './repository.ts';
 import { checkRootManifest } from './root-manifest.ts';
@@ -33,6 +34,7 @@ export const checks: Readonly<Record<string, Check>> = {
   'folders are small enough to survey': checkFolderSizes,
   'time, randomness and timers come through ports': (repository) => checkPortBypasses(repository),
   'manifests are alike': checkManifests,
+  'READMEs show an installation and a compiled example': checkPackageReadmes,
   'sources state the version of their package': checkVersions,
   'the root can be installed from git': checkRootManifest,
   'files are named in kebab-case': checkFileNames,

@@ -1,6 +1,7 @@
 import type { Manifest, Package, Repository } from '../src/repository.ts';
 
 const core = { '@smalti/core': 'workspace:^' };
+const RAFT_LAYOUT = '## Source layout\n\n| `group/` |\n| `catch-up/` |\n| `engine/` |\n';
 
 function publishedPackage(folder: string, fields: Partial<Manifest> = {}): Package {
   const name = `@smalti/${folder.split('/')[1]}`;
@@ -21,7 +22,13 @@ function publishedPackage(folder: string, fields: Partial<Manifest> = {}): Packa
     publishConfig: { access: 'public', provenance: true },
     ...fields,
   };
-  return { folder, manifest };
+  return { folder, manifest, readme: sampleReadme(name) };
+}
+
+function sampleReadme(name: string): string {
+  return ['```sh', `npm install ${name}`, '```', '```ts', `import * as all from '${name}';`, '```', ''].join(
+    '\n',
+  );
 }
 
 const packages: readonly Package[] = [
@@ -32,12 +39,12 @@ const packages: readonly Package[] = [
     devDependencies: core,
   }),
   {
-    readme: '## Source layout\n\n| `group/` |\n| `catch-up/` |\n| `engine/` |\n',
     ...publishedPackage('packages/raft', {
       dependencies: { '@smalti/wire': 'workspace:*' },
       peerDependencies: core,
       devDependencies: core,
     }),
+    readme: sampleReadme('@smalti/raft') + RAFT_LAYOUT,
   },
   publishedPackage('packages/simulator', { peerDependencies: core, devDependencies: core }),
   publishedPackage('packages/platform-node', { peerDependencies: core, devDependencies: core }),

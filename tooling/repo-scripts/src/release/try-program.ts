@@ -17,7 +17,7 @@ const ADDRESS = /\d+(?:\.\d+){3}:\d+/g;
  */
 export async function tryProgram(project: string, env: NodeJS.ProcessEnv): Promise<void> {
   const readme = readFileSync(join(project, 'node_modules', 'smalti', 'README.md'), 'utf8');
-  const blocks = [...readme.matchAll(/^```(?:js|ts run)\n(.*?)^```$/gms)].map(([, code = '']) => code);
+  const blocks = [...readme.matchAll(/^```ts(?: run)?\n(.*?)^```$/gms)].map(([, code = '']) => code);
   const program = blocks.find((code) => code.includes("from 'smalti'"));
   if (program === undefined) throw new Error('the README of smalti shows no program');
   const addresses = [...new Set(program.match(ADDRESS))];
