@@ -10,6 +10,10 @@ export interface Batch {
   readonly bytes: number;
 }
 
+function isFrame(frame: Frame | null): frame is Frame {
+  return frame !== null;
+}
+
 /**
  * Collects small frames into one message. Within an event loop turn, frames are held by reference. Frames that wait longer are copied into
  * one buffer, because even a tiny frame would keep its whole slab of the Node.js buffer pool alive.
@@ -23,7 +27,7 @@ export class FrameBatch {
   #count = 0;
   #bytes = 0;
   /** The position in `#frames` of each topic's frame. */
-  #indexByTopic = new Map<string, number>();
+  readonly #indexByTopic = new Map<string, number>();
   /** The buffer of the message being built, and the number of bytes written to it. */
   #buffer: Buffer | null = null;
   #bufferOffset = 0;
@@ -84,14 +88,14 @@ export class FrameBatch {
   /** Returns a message of all frames, and empties the batch. */
   take(): Batch | null {
     if (this.#count === 0) return this.#takeBuffer();
-    const frames = this.#frames.filter((frame) => frame !== null);
+    const frames = this.#frames.every(isFrame) ? this.#frames : this.#frames.filter(isFrame);
     const bytes = this.#bytes;
     this.#forgetFrames();
     if (this.#buffer !== null) {
       for (const frame of frames) this.#copyToBuffer(frame);
       return this.#takeBuffer();
     }
-    const [first] = frames as [Frame];
+    const first = frames[0] as Frame;
     return { message: frames.length === 1 ? encodeSingle(first) : encodeBatch(frames, bytes), bytes };
   }
 
@@ -106,7 +110,7 @@ export class FrameBatch {
 
   #forgetFrames(): void {
     this.#frames = [];
-    this.#indexByTopic = new Map();
+    if (this.#indexByTopic.size > 0) this.#indexByTopic.clear();
     this.#count = 0;
     this.#bytes = 0;
   }
