@@ -44,7 +44,7 @@ export class NodeScheduler implements Scheduler {
       }
     } finally {
       // If a task threw, the rest of its round still runs, in order, in the next event loop turn.
-      this.#endOfTurnWork = [...round.slice(done), ...this.#endOfTurnWork];
+      if (done < round.length) this.#endOfTurnWork = [...round.slice(done), ...this.#endOfTurnWork];
       this.#isScheduled = false;
       if (this.#endOfTurnWork.length > 0) this.#scheduleRun();
     }
