@@ -63,13 +63,13 @@ export class SectorWriter {
     const { bytes } = this;
     const view = new DataView(bytes.buffer);
     const sums = new Uint8Array((bytes.length / SECTOR_BYTES) * 4);
-    const sumsView = new DataView(sums.buffer);
     for (let at = 0, i = 0; at < bytes.length; at += SECTOR_BYTES, i++) {
       view.setUint32(at, sequence >>> 0, true);
       view.setUint32(at + 4, WRITTEN_BIT + i, true);
       const sum = hasher.crc32(bytes.subarray(at, at + CRC_AT), salt);
       view.setUint32(at + CRC_AT, sum, true);
-      sumsView.setUint32(i * 4, sum, true);
+      // A `DataView` would make V8 move this short array off its heap.
+      for (let byte = 0; byte < 4; byte++) sums[i * 4 + byte] = sum >>> (8 * byte);
     }
     return hasher.crc32(sums);
   }
