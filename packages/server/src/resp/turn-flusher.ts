@@ -19,9 +19,9 @@ export class TurnFlusher {
 
   /** Schedules a flush. A connection calls this at most once between flushes. */
   schedule(each: Flushable): void {
-    if (this.#dueConnections.push(each) > 1) return;
-    queueMicrotask(this.#flushIfFew);
-    setImmediate(() => this.#flush());
+    const count = this.#dueConnections.push(each);
+    if (count === 1) queueMicrotask(this.#flushIfFew);
+    if (count === MAX_EAGER_CONNECTIONS + 1) setImmediate(() => this.#flush());
   }
 
   #flush(): void {
