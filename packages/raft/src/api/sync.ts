@@ -54,3 +54,8 @@ export interface SyncTotals {
   /** The number of peer messages dropped because of an unknown strategy or version, a decoding error or a full queue. */
   readonly dropped: number;
 }
+
+/** The part of a {@link SyncStatus} from which catch-up events are derived. */
+export interface SyncSummary extends Pick<SyncStatus, 'session' | 'failure'> {
+  readonly totals: Pick<SyncTotals, 'sessions' | 'done' | 'failed'>;
+}

@@ -1,6 +1,6 @@
 import { type Cursor, type Entry, type Index, ORIGIN, type PeerId, SmaltiError } from '@smalti/core';
 import type { EntryDraft } from '@smalti/core/internal';
-import type { AnyStateSync, SyncStatus } from '../api/sync.ts';
+import type { AnyStateSync, SyncStatus, SyncSummary } from '../api/sync.ts';
 import type { SyncSessionEvent } from '../driver/driver.ts';
 import type { SessionEnd } from '../engine/io.ts';
 import { CatchUp } from './catch-up.ts';
@@ -244,7 +244,8 @@ export class SyncHost {
   /** Runs due callbacks and polls, within the limits. Called at the end of the event loop turn, after `port.wake()`. */
   turn(): void {
     if (this.#closed || this.#isInTurn) return;
-    for (const event of this.#queuedEvents.splice(0)) this.#dispatch(event);
+    if (this.#queuedEvents.length > 0)
+      for (const event of this.#queuedEvents.splice(0)) this.#dispatch(event);
     this.#catchUp.notifyDurableAppends();
     if (!this.#guard.isHeld) {
       this.#isInTurn = true;
@@ -252,8 +253,10 @@ export class SyncHost {
       this.#catchUp.turn();
       this.#isInTurn = false;
     }
-    const fed = this.#port.holdsLog?.() ? [] : this.#pendingDrafts.splice(0);
-    if (fed.length > 0 && this.#port.leads()) this.#port.propose(fed);
+    if (this.#pendingDrafts.length > 0 && !this.#port.holdsLog?.()) {
+      const fed = this.#pendingDrafts.splice(0);
+      if (this.#port.leads()) this.#port.propose(fed);
+    }
     if (this.#closed || this.#isTurnScheduled || !this.#hasWork()) return;
     this.#isTurnScheduled = true;
     this.#port.platform.scheduler.nextTurn(() => {
@@ -285,6 +288,13 @@ export class SyncHost {
     return { ...this.#catchUp.status, totals: this.#counters.totals() };
   }
 
+  /** Returns the part of the status from which events are derived in every event loop turn. */
+  summary(): SyncSummary {
+    const { session, failure } = this.#catchUp.status;
+    const { sessions, done, failed } = this.#counters;
+    return { session, failure, totals: { sessions, done, failed } };
+  }
+
   /** Closes all providers and sessions. Only a strategy call that is in progress can outlast this method. */
   close(): void {
     if (this.#closed) return;
@@ -299,7 +309,8 @@ export class SyncHost {
   }
 
   #hasWork(): boolean {
-    return this.#catchUp.hasWork || [...this.#providers.values()].some(({ instance }) => instance.hasWork);
+    for (const { instance } of this.#providers.values()) if (instance.hasWork) return true;
+    return this.#catchUp.hasWork;
   }
 
   #requestAllPolls(): void {

@@ -430,7 +430,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
     if (nodeState.online) this.membership.readiness.update();
     this.serviceLeadership?.update();
     this.staleness.recordBound(driver.stalenessBound, this.applied().index);
-    if (this.events.hasListeners) this.#viewEvents.update(driver.view, this.sync?.status() ?? null);
+    if (this.events.hasListeners) this.#viewEvents.update(driver, this.sync?.summary() ?? null);
     else this.#viewEvents.dropBaseline();
   }
 

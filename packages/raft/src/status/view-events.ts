@@ -1,6 +1,6 @@
 import type { Clock, Configuration } from '@smalti/core';
 import type { GroupEventBody } from '../api/events.ts';
-import type { SyncStatus } from '../api/sync.ts';
+import type { SyncSummary } from '../api/sync.ts';
 import type { EngineView } from '../engine/view.ts';
 
 /** The minimum interval between progress events, in milliseconds. */
@@ -10,7 +10,7 @@ interface Baseline {
   readonly configuration: Configuration;
   readonly full: boolean;
   readonly doubt: boolean;
-  readonly sync: SyncStatus | null;
+  readonly sync: SyncSummary | null;
 }
 
 /**
@@ -33,7 +33,7 @@ export class ViewEvents {
     this.#baseline = null;
   }
 
-  update(view: Pick<EngineView, 'configuration' | 'isDiskFull' | 'doubt'>, sync: SyncStatus | null): void {
+  update(view: Pick<EngineView, 'configuration' | 'isDiskFull' | 'doubt'>, sync: SyncSummary | null): void {
     const { configuration, isDiskFull, doubt } = view;
     const before = this.#baseline;
     this.#baseline = { configuration, full: isDiskFull, doubt, sync };
@@ -47,11 +47,12 @@ export class ViewEvents {
     if (sync !== null) this.#emitCatchUpEvents(before.sync, sync);
   }
 
-  #emitCatchUpEvents(before: SyncStatus | null, now: SyncStatus): void {
+  #emitCatchUpEvents(before: SyncSummary | null, now: SyncSummary): void {
     const type = 'catch-up';
     const earlier = before?.session ?? null;
     const strategy = earlier?.strategy ?? null;
-    const [done, failed] = [before?.totals.done ?? 0, before?.totals.failed ?? 0];
+    const done = before?.totals.done ?? 0;
+    const failed = before?.totals.failed ?? 0;
     const another = now.totals.sessions !== (before?.totals.sessions ?? 0);
     for (let i = failed; i < now.totals.failed; i++) {
       this.#emit({ type, stage: 'failed', strategy, reason: now.failure?.message ?? null });
