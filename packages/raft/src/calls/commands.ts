@@ -256,11 +256,13 @@ export class Commands implements PendingCommands {
    * pieces, but the index of a `feed` command is computed from the first index of its batch.
    */
   dequeue(maxEntries: number, maxBytes: number): readonly Request[] {
+    if (this.#queue.length === 0) return [];
     const requests: Request[] = [];
     let entries = 0;
     let bytes = 0;
     let taken = 0;
-    let [hasFed, hasUnprepared] = [false, false];
+    let hasFed = false;
+    let hasUnprepared = false;
     for (const request of this.#queue) {
       if (request.state === 'queued') {
         const more = Math.max(1, request.commands.length);

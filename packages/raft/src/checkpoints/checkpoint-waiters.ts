@@ -20,7 +20,8 @@ export class CheckpointWaiters {
 
   /** The highest index that a waiter needs in a checkpoint, or 0. */
   get wantedIndex(): Index {
-    return Math.max(0, ...[...this.#waiting].map((take) => take.wantedIndex)) as Index;
+    if (this.#waiting.size === 0) return 0 as Index;
+    return Math.max(...[...this.#waiting].map((take) => take.wantedIndex)) as Index;
   }
 
   /** Resolves with the first checkpoint at or after `wanted`. */

@@ -56,7 +56,7 @@ export class UnsavedStates {
 
   /** @returns the milliseconds until the next check is needed, unless an event comes first. */
   poll(now: number): number {
-    const [next] = this.#queue;
+    const next = this.#queue[0];
     if (next === undefined || this.#isBusy) return Number.POSITIVE_INFINITY;
     if (next.hasFailed && now < this.#retryAt) return this.#retryAt - now;
     this.#retryAt = now + RETRY_MS;

@@ -130,6 +130,7 @@ export function flushWrites(core: Core): void {
  */
 export function flushOutbox(core: Core): void {
   const { disk, outbox } = core;
+  if (outbox.length === 0) return;
   if (disk.hardDirty) {
     core.outbox = [];
     return;
