@@ -33,6 +33,8 @@ type EndListener = (why: SmaltiError) => void;
 /** Delivers a group's events to listeners in order, and notifies them when the group ends. */
 export class GroupEvents {
   readonly #listeners = new Set<Listener>();
+  /** A copy of `#listeners`, which a listener may change during an event. Null after a change. */
+  #recipients: readonly Listener[] | null = null;
   readonly #endListeners = new Set<EndListener>();
   #endReason: SmaltiError | null = null;
   #lastEvent: GroupEventBody | null = null;
@@ -55,22 +57,26 @@ export class GroupEvents {
   /** @returns a function that removes the listener. `end` is called when the group closes or the node stops. */
   listen(listener: Listener, end: EndListener): () => void {
     this.#listeners.add(listener);
+    this.#recipients = null;
     this.#endListeners.add(end);
     return () => {
       this.#listeners.delete(listener);
+      this.#recipients = null;
       this.#endListeners.delete(end);
     };
   }
 
   emit(event: InternalEvent): void {
     if (event.type === 'stopped' || event.type === 'removed') this.#lastEvent = event;
-    for (const listener of [...this.#listeners]) listener(event);
+    this.#recipients ??= [...this.#listeners];
+    for (const listener of this.#recipients) listener(event);
   }
 
   close(why: SmaltiError): void {
     this.#endReason ??= why;
     const ends = [...this.#endListeners];
     this.#listeners.clear();
+    this.#recipients = null;
     this.#endListeners.clear();
     for (const end of ends) end(why);
   }
