@@ -457,13 +457,17 @@ export class Engine {
     const known = this.#quorumContact;
     const holds = known.term === term && known.configuration === configuration;
     if (holds && core.now < known.at + core.options.electionMinMs) return known.at;
-    const { self } = core.options;
-    const at = quorumValue(configuration, (key) =>
-      key === self ? core.now : (core.peers.get(key)?.lastContactAt ?? Number.NEGATIVE_INFINITY),
-    );
+    const at = computeQuorumContactAt(core);
     this.#quorumContact = { term, configuration, at };
     return at;
   }
+}
+
+function computeQuorumContactAt(core: Core): number {
+  const { self } = core.options;
+  return quorumValue(core.log.configuration, (key) =>
+    key === self ? core.now : (core.peers.get(key)?.lastContactAt ?? Number.NEGATIVE_INFINITY),
+  );
 }
 
 function isStalePosition({ log, lastStamp }: Core, position: ProposalPosition | undefined): boolean {

@@ -73,19 +73,23 @@ export function groupTime(core: Core, now: number, wall: number): number {
   return Math.max(core.lastStamp, Math.floor(time));
 }
 
-function majorityClockOffset({ clocks, log, options }: Core, own: number): number {
-  const { configuration } = log;
-  const known = clocks.majority;
+function majorityClockOffset(core: Core, own: number): number {
+  const { configuration } = core.log;
+  const known = core.clocks.majority;
   if (known !== null && known.of === configuration && Math.abs(known.own - own) < 1) return known.ahead;
-  const ahead = quorumValue(configuration, (key) => {
+  const ahead = computeMajorityClockOffset(core, own);
+  core.clocks.majority = { ahead, own, of: configuration };
+  return ahead;
+}
+
+function computeMajorityClockOffset({ clocks, log, options }: Core, own: number): number {
+  return quorumValue(log.configuration, (key) => {
     if (key === options.self) return own;
     const reported = clocks.peers.get(key);
     // A peer that sends no clock is assumed to agree with the leader. A peer that has not been heard since the election does not count
     // towards the majority that a time jump needs.
     return reported === null ? own : (reported ?? Number.NEGATIVE_INFINITY);
   });
-  clocks.majority = { ahead, own, of: configuration };
-  return ahead;
 }
 
 /**
