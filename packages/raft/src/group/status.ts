@@ -90,7 +90,7 @@ function describeTrouble(group: GroupComponents, machineFailure: MachineFailureS
   const { suspension, alarm } = ownCluster.foreignPeers;
   if (suspension !== null) return suspension;
   if (view.isDiskFull) return 'the disk is full';
-  const failure = group.sync?.status().failure ?? null;
+  const failure = group.sync?.summary().failure ?? null;
   if (failure !== null) return `cannot catch up: ${failure.message}`;
   const doubt = describePossibleLogLoss(group);
   const cause = doubt ?? describeNonMembership(group);
@@ -113,7 +113,7 @@ function describeJoinWait({ mayJoin, joinAddresses, cluster }: GroupComponents['
 
 /** Returns why this node is not counted as a member; null if it is one, or belongs to no cluster yet. */
 function describeNonMembership({ self, membership, consensus: { view } }: GroupComponents): string | null {
-  if (view === null) return null;
+  if (view === null || isVoter(view.configuration, self)) return null;
   const named = membersOf(view.configuration).some((member) => keyOf(member) === self);
   if (named) return null;
   if (membership.isUnknown)
@@ -171,13 +171,16 @@ function membersStatus(
   memoryOf: (key: MemberKey) => MemoryUse | null,
   now: number,
 ): MemberStatus[] {
-  const voters = new Set(view.configuration.voters.map(keyOf));
-  const outgoing = new Set(view.configuration.outgoing.map(keyOf));
+  const { voters } = view.configuration;
   const leads = view.role === 'leader';
   return membersOf(view.configuration).map((member) => {
     const { id, incarnation, address, preference } = member;
     const key = keyOf(member);
-    const role = voters.has(key) ? 'voter' : outgoing.has(key) ? 'outgoing' : 'learner';
+    const role = voters.includes(member)
+      ? 'voter'
+      : isVoter(view.configuration, key)
+        ? 'outgoing'
+        : 'learner';
     const match = leads ? (key === self ? view.durable : view.matchOf(key)) : null;
     const peer = leads ? view.peerOf(key) : null;
     const lastContactAt = key === view.leader ? view.leaderContactAt : (peer?.lastContactAt ?? null);

@@ -69,7 +69,7 @@ export function quorumIndex(configuration: Configuration, matchOf: (key: MemberK
 
 /** True if the member votes. */
 export function isVoter(configuration: Configuration, key: MemberKey): boolean {
-  return [...configuration.voters, ...configuration.outgoing].some((member) => keyOf(member) === key);
+  return keysOf(configuration.voters).includes(key) || keysOf(configuration.outgoing).includes(key);
 }
 
 /** Returns true if the member is a read-only observer, which this configuration never lets vote. */
