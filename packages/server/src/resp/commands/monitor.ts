@@ -31,7 +31,8 @@ export const monitorCommands: readonly RespCommand[] = [
     name: 'monitor',
     arity: 1,
     summary: "Streams the commands of this node's clients.",
-    differs: 'See [inspecting a node](redis-compatibility.md#inspecting-a-node).',
+    differs:
+      'It shows the first 16 KiB of each request as it arrives, without passwords and without the commands that scripts call. A monitor that falls 32 MiB behind is disconnected.',
     run({ connection, collect }) {
       if (collect !== undefined) return failure("ERR MONITOR isn't allowed for DENY BLOCKING client");
       connection.server.monitors.add(connection);
@@ -43,7 +44,8 @@ export const monitorCommands: readonly RespCommand[] = [
     name: 'slowlog',
     arity: -2,
     summary: 'Returns or clears the commands whose replies took long on this node.',
-    differs: 'See [inspecting a node](redis-compatibility.md#inspecting-a-node).',
+    differs:
+      '[Durations](redis-compatibility.md#inspecting-a-node) include replication, so `slowlog-log-slower-than` is 100,000 µs by default. Passwords show as `(redacted)`.',
     inTransaction: 'after',
     hasSubcommands: true,
     run: subcommands({

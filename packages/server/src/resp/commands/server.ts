@@ -40,7 +40,8 @@ export function serverCommands(table: () => CommandTable): readonly RespCommand[
       arity: -1,
       flags: ['loading', 'stale'],
       summary: 'Returns information and statistics about this node.',
-      differs: 'See [inspecting a node](redis-compatibility.md#inspecting-a-node).',
+      differs:
+        'It omits `keyspace_hits`, `keyspace_misses` and `expired_keys`, and `used_memory_peak` is the peak of resident memory. See [inspecting a node](redis-compatibility.md#inspecting-a-node).',
       inTransaction: 'after',
       run: (call) => verbatim(infoText(call.connection, call.words.slice(1)), call.connection.protocol),
     },
