@@ -37,12 +37,17 @@ export interface ScanRange {
 
 /** A sorted map in the state of a machine, as a query sees it. The map and its iterators are valid only until the handler returns. */
 export interface ReadonlyMachineMap<V> extends Iterable<[key: string, value: Immutable<V>]> {
+  /** The number of keys in the map. */
   readonly size: number;
+  /** Returns true if the key exists. */
   has(key: string): boolean;
   /** Returns a new copy of the value. */
   get(key: string): Immutable<V> | undefined;
+  /** Iterates lazily over the keys, in the order of their UTF-8 bytes. */
   keys(range?: KeyRange): IterableIterator<string>;
+  /** Iterates lazily over copies of the values, in the order of their keys. */
   values(range?: KeyRange): IterableIterator<Immutable<V>>;
+  /** Iterates lazily over the `[key, value]` pairs, in the order of the keys. */
   entries(range?: KeyRange): IterableIterator<[key: string, value: Immutable<V>]>;
   /**
    * Iterates like {@link entries}, and also takes `to` and `limit`.

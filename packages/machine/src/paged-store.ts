@@ -55,6 +55,7 @@ export class PagedStore {
     return this.#state.bytes;
   }
 
+  /** Returns a copy of the value, or undefined if the key does not exist. It may read the disk synchronously. */
   get(key: Uint8Array): Uint8Array | undefined {
     const value = this.#state.get(fromCharCodes(key));
     return value === undefined ? undefined : binaryToBytes(value);

@@ -3,6 +3,7 @@ import type { MachineMap, ReadonlyMachineMap } from './machine-map.ts';
 
 /** Declares a map whose values have the type `V`. `mapOf` returns it. */
 export interface MapDeclaration<V> {
+  /** Distinguishes the result of `mapOf` from other values. */
   readonly kind: 'map';
   /** Carries the type only, and is never set. */
   readonly value?: V;
@@ -38,6 +39,7 @@ export interface CommandContext {
 
 /** A synchronous validator from any library that implements Standard Schema (https://standardschema.dev): Zod, Valibot, ArkType. */
 export interface InputSchema<Input = unknown, Output = Input> {
+  /** The property through which a library implements Standard Schema. */
   readonly '~standard': {
     readonly version: 1;
     readonly validate: (value: unknown) => Validation<Output> | Promise<Validation<Output>>;
@@ -80,7 +82,12 @@ export type CommandDeclaration<State> =
 /** A query: its handler, or an object with the handler and a schema for its input. */
 export type QueryDeclaration<State> =
   | QueryHandler<State>
-  | { readonly run: QueryHandler<State>; readonly schema?: InputSchema };
+  | {
+      /** The handler, which receives the read-only maps and the input. */
+      readonly run: QueryHandler<State>;
+      /** Validates the input. The handler receives the schema's output. */
+      readonly schema?: InputSchema;
+    };
 
 /** The argument of `defineMachine`. */
 export interface MachineDeclaration<State, Commands, Queries> {
@@ -148,7 +155,9 @@ export type Checked<Declarations> = NoInfer<{
 
 /** A call of a query, with its input validated and encoded. */
 export interface MachineQuery {
+  /** The name under which the handler is declared. */
   readonly name: string;
+  /** The encoded input of the call. */
   readonly input: Uint8Array;
 }
 
@@ -173,13 +182,19 @@ export interface DefinedMachine extends SnapshotStateMachine<MachineCommand, Mac
 /** The result of `defineMachine`. Calling it creates an empty replica; each node needs its own. */
 export interface MachineDefinition<Commands = unknown, Queries = unknown> {
   (): DefinedMachine;
+  /** The {@link StateMachine.signature} of every replica, which follows from the declared `name`. */
   readonly signature: string;
+  /** The names of the declared commands. */
   readonly commandNames: readonly (keyof Commands & string)[];
+  /** The names of the declared queries. */
   readonly queryNames: readonly (keyof Queries & string)[];
   /** The codecs of every replica. They need no Node.js built-ins. */
   readonly codecs: {
+    /** Encodes the calls of commands. */
     readonly commands: Codec<MachineCommand>;
+    /** Encodes queries, so that clients can send them to a node. */
     readonly queries: Codec<MachineQuery>;
+    /** Encodes the results of commands and queries. */
     readonly results: Codec<unknown>;
   };
   /**

@@ -33,7 +33,12 @@ const ADVICE_BY_CODE: Readonly<Record<string, string>> = {
  */
 export function directoryArchive(
   directory: string,
-  { dataDirectory }: { readonly dataDirectory?: string | undefined } = {},
+  {
+    dataDirectory,
+  }: {
+    /** The node's data directory, so that the archive can warn if both would be lost together. */
+    readonly dataDirectory?: string | undefined;
+  } = {},
 ): CheckpointArchive {
   return new DirectoryArchive(resolve(directory), new ArchiveVolume(directory, dataDirectory));
 }

@@ -3,10 +3,15 @@ import { type LogFields, type Logger, SmaltiError, silentLogger } from '@smalti/
 
 /** A logger that takes the fields first, as pino does. */
 export interface FieldsFirstLogger {
+  /** Logs a detail that matters only for diagnosis. */
   debug(fields: object, message: string): void;
+  /** Logs an event of normal operation. */
   info(fields: object, message: string): void;
+  /** Logs a problem despite which the node continues. */
   warn(fields: object, message: string): void;
+  /** Logs a failure that needs an operator's attention. */
   error(fields: object, message: string): void;
+  /** Returns a logger that adds the given fields to each message. */
   child(fields: object): FieldsFirstLogger;
 }
 
@@ -53,17 +58,28 @@ function renameErrorField(fields: LogFields = {}): object {
 
 /** A logger that takes the message first, as `console` and winston do. Every method is optional. */
 export interface MessageFirstLogger {
+  /** Logs a detail that matters only for diagnosis. */
   debug?(message: string, fields?: LogFields): unknown;
+  /** Logs an event of normal operation. */
   info?(message: string, fields?: LogFields): unknown;
+  /** Logs a problem despite which the node continues. */
   warn?(message: string, fields?: LogFields): unknown;
+  /** Logs a failure that needs an operator's attention. */
   error?(message: string, fields?: LogFields): unknown;
   /** Stands in for `info` if the logger has no `info` method. */
   log?(message: string, fields?: LogFields): unknown;
+  /** Returns a logger that adds the given fields to each message. */
   with?(fields: LogFields): LoggerLike;
 }
 
 /** What a `logger` option accepts: `console`, pino, winston, bunyan, a `Logger`, or an object with some of their methods. */
-export type LoggerLike = Logger | MessageFirstLogger | { child(...args: never[]): unknown };
+export type LoggerLike =
+  | Logger
+  | MessageFirstLogger
+  | {
+      /** Returns a logger that adds the given fields to each message. */
+      child(...args: never[]): unknown;
+    };
 
 type Level = 'debug' | 'info' | 'warn' | 'error';
 type Methods = Readonly<Record<string, unknown>>;

@@ -2,6 +2,7 @@ import type { ArchiveObject, ByteRange, CheckpointArchive, Clock } from '@smalti
 
 /** A checkpoint archive in memory, for tests. Give the same instance to all nodes of a group. */
 export class MemoryArchive implements CheckpointArchive {
+  /** Names the plugin, its version, and the version of the contract that it implements. */
   readonly descriptor = {
     name: '@smalti/storage-memory',
     version: '0.6.0-dev' as string,

@@ -6,6 +6,7 @@ import type { LogState } from '@smalti/core/storage';
  * A store created without it behaves like a node that has lost its disk.
  */
 export interface MemoryData {
+  /** The node and the incarnation that own the stored data. */
   readonly identity: StoreIdentity;
   /** Each group's log state after all completed changes. */
   readonly groups: Map<GroupId, LogState>;

@@ -20,13 +20,17 @@ import { WriteQueue } from './write-queue.ts';
 export interface MemorySnapshots {
   /** The stored chunks. */
   readonly parts: Map<ChunkName, Uint8Array>;
+  /** The checkpoints that have been committed and not dropped. */
   manifests: readonly Manifest[];
 }
 
 /** The options of a {@link MemorySnapshotStore}. */
 export interface MemorySnapshotStoreOptions {
+  /** Provides the time at which leases expire. */
   readonly clock: Clock;
+  /** Defers the store's callbacks, which must never run synchronously. */
   readonly scheduler: Scheduler;
+  /** Computes the SHA-256 hashes by which the data is verified. */
   readonly hasher: Hasher;
   /** The contents of an earlier store. By default the store starts empty. */
   readonly data?: MemorySnapshots;

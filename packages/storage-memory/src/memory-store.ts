@@ -24,6 +24,7 @@ export interface MemoryStoreOptions {
   readonly node: PeerId;
   /** The source of randomness for a new incarnation. */
   readonly random: Random;
+  /** Defers the store's callbacks, which must never run synchronously. */
   readonly scheduler: Scheduler;
   /** The contents of an earlier store of this node. By default the store starts empty, with a new incarnation. */
   readonly data?: MemoryData;

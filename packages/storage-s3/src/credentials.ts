@@ -2,8 +2,11 @@ import { SmaltiError } from '@smalti/core';
 
 /** An access key. The credential providers of the AWS SDK return this shape. */
 export interface S3Credentials {
+  /** The id of the access key, as in `AWS_ACCESS_KEY_ID`. */
   readonly accessKeyId: string;
+  /** The secret that signs the requests, as in `AWS_SECRET_ACCESS_KEY`. */
   readonly secretAccessKey: string;
+  /** The token of a temporary key, as in `AWS_SESSION_TOKEN`. */
   readonly sessionToken?: string | undefined;
 }
 

@@ -14,7 +14,9 @@ export interface OpenSqlite {
   readonly file: string;
   /** The node that owns the database, or will own it if it is new. */
   readonly node: PeerId;
+  /** Defers the store's callbacks, which must never run synchronously. */
   readonly scheduler: Scheduler;
+  /** Generates the incarnation of a new store. */
   readonly random: Random;
 }
 

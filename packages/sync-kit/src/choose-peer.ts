@@ -7,6 +7,7 @@ export interface Choice {
   readonly lastResort: PeerId | null;
   /** How many requests a peer may have in flight. */
   readonly limit: number;
+  /** Returns the number of requests that a peer has not answered yet. */
   readonly inFlight: (peer: PeerId) => number;
   /** Peers that are not asked this time. */
   readonly except?: ReadonlySet<PeerId>;

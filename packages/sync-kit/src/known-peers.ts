@@ -123,6 +123,7 @@ export class KnownPeers {
     return record.wrong >= this.#policy.wrongLimit;
   }
 
+  /** Returns `barred` for a peer that is unknown or has sent wrong data too often, `resting` during its backoff, and otherwise `good`. */
   standing(id: PeerId, now: number): PeerStatus {
     const record = this.#records.get(id);
     if (record === undefined || record.wrong >= this.#policy.wrongLimit) return 'barred';

@@ -7,6 +7,7 @@ export class Latencies {
   /** The sorted samples, or null after a new sample. They are cached because percentiles are read on every event loop turn. */
   #sorted: readonly number[] | null = null;
 
+  /** Adds a response time in milliseconds, which replaces the oldest sample once the window is full. */
   record(ms: number): void {
     this.#samples[this.#nextSlot] = ms;
     this.#nextSlot = (this.#nextSlot + 1) % SAMPLES;

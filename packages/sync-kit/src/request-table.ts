@@ -86,6 +86,7 @@ export class RequestTable {
     return false;
   }
 
+  /** Records a request, and returns it with a new id. `hedgeOf` is the id of a slow request that this one duplicates. */
   add(request: Omit<Request, 'id' | 'hedgeOf'>, hedgeOf: number | null = null): Request {
     const added: Request = { ...request, id: ++this.#lastId, hedgeOf };
     this.#liveRequests.set(added.id, added);

@@ -3,8 +3,11 @@ import { holesOf, type Span } from './span.ts';
 
 /** Consecutive items from one peer. */
 export interface Run<Item> {
+  /** The index of the first item. */
   readonly first: number;
+  /** The items, in order and without gaps. */
   readonly items: readonly Item[];
+  /** The peer that sent the items. */
   readonly source: PeerId;
 }
 

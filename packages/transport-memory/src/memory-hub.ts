@@ -20,9 +20,13 @@ import { MemoryWire } from './memory-wire.ts';
 
 /** The ports that a node uses. */
 export interface MemoryPorts {
+  /** Provides the time for timeouts. */
   readonly clock: Clock;
+  /** Runs timers and deferred work. */
   readonly scheduler: Scheduler;
+  /** Provides the randomness for handshakes. */
   readonly random: Random;
+  /** Computes the proofs of the group key in handshakes. */
   readonly hasher: Hasher;
   /** By default nothing is logged. */
   readonly logger?: Logger;

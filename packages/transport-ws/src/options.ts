@@ -26,6 +26,7 @@ export const DEFAULT_WS_LIMITS: WsLimits = Object.freeze({
 export interface WsCertificate {
   /** This node's certificate, followed by its chain. */
   readonly cert: string | Uint8Array;
+  /** The certificate's private key, in PEM format. */
   readonly key: string | Uint8Array;
 }
 
@@ -66,11 +67,17 @@ export interface WsTransportOptions {
    * Certificates are not verified, as with `verify: false`. The default is false.
    */
   readonly followTls?: boolean;
+  /** Provides the time for timeouts. */
   readonly clock: Clock;
+  /** Runs timers and deferred work. */
   readonly scheduler: Scheduler;
+  /** Provides the randomness for handshakes. */
   readonly random: Random;
+  /** Computes the proofs of the group key in handshakes. */
   readonly hasher: Hasher;
+  /** Receives the transport's log messages, such as refused connections. */
   readonly logger: Logger;
+  /** Overrides the transport's limits. A field that is left out has its default. */
   readonly limits?: Partial<WsLimits>;
 }
 

@@ -55,6 +55,7 @@ type AttemptRequest<T> = (signal: AbortSignal, progress: () => void) => Promise<
 
 /** Adds timeouts and retries to an archive. A call rejects with `ARCHIVE_FAILED`, or with the reason of its signal. */
 export class ArchiveClient {
+  /** The archive's location, as shown in messages. */
   readonly location: string;
   readonly ports: ArchivePorts;
   readonly #archive: CheckpointArchive;
@@ -105,6 +106,7 @@ export class ArchiveClient {
     return this.#request(`writing ${key}`, signal, send, bytes.length);
   }
 
+  /** Resolves with the bytes of an object, or of a range of it, or with null if the object does not exist. */
   get(key: string, range: ByteRange | null, signal: AbortSignal): Promise<Uint8Array | null> {
     const send = (attempt: AbortSignal) => this.#archive.get(key, range, attempt);
     const bytes = LARGE_OBJECT_KEY.test(key) ? range?.length : 0;
@@ -123,6 +125,7 @@ export class ArchiveClient {
     }
   }
 
+  /** Deletes the object under `key`, like {@link CheckpointArchive.delete}. */
   delete(key: string, signal: AbortSignal): Promise<void> {
     return this.#request(`deleting ${key}`, signal, (attempt) => this.#archive.delete(key, attempt));
   }

@@ -12,6 +12,7 @@ export interface NewCheckpoint {
 export interface Target {
   /** An empty store. */
   readonly store: SnapshotStore;
+  /** The checkpoint to commit once all its chunks are stored. */
   readonly checkpoint: NewCheckpoint;
 }
 

@@ -323,6 +323,7 @@ export async function listClusters(client: ArchiveClient, signal: AbortSignal): 
 /** A state in an archive: a checkpoint, and the entries that lead from it to `index`. */
 export class RestorePoint {
   readonly checkpoint: ArchivedCheckpoint;
+  /** The log index of the last entry that the restored state includes. */
   readonly index: number;
   /** The calendar time of the checkpoint, or of the last entry that `entries` has yielded. */
   time: number;

@@ -51,7 +51,11 @@ export class BackupReader {
     }
   }
 
-  /** @throws SmaltiError `STORAGE_FOREIGN`, `STORAGE_VERSION`, `STORAGE_CORRUPT`. */
+  /**
+   * Reads and checks the head of a backup file, and resolves with a reader for the rest.
+   *
+   * @throws SmaltiError `STORAGE_FOREIGN`, `STORAGE_VERSION`, `STORAGE_CORRUPT`.
+   */
   static async open(source: ByteSource, hasher: Hasher): Promise<BackupReader> {
     const buffer = new ReadAhead(source, READ_AHEAD_BYTES);
     const version = parseVersion(await buffer.take(0, MAGIC_LENGTH));

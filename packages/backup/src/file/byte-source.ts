@@ -12,6 +12,7 @@ export interface ByteSource {
 
 /** The options for reading and verifying a backup. */
 export interface ReadOptions {
+  /** Computes the SHA-256 hashes by which the data is verified. */
   readonly hasher: Hasher;
   /** Called periodically with the bytes processed so far and the total to process. */
   readonly progress?: (done: number, all: number) => void;

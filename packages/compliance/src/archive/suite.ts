@@ -10,6 +10,7 @@ export interface ArchiveHarness {
   readonly pageKeys?: number;
   /** Makes the storage unavailable for the rest of the case. Omit it if the storage cannot fail. */
   interrupt?(): Promise<void>;
+  /** Frees the resources of the harness when its case has ended. */
   dispose(): Promise<void>;
 }
 

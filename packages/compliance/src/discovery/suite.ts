@@ -10,6 +10,7 @@ export interface DiscoveryHarness {
   publish(addresses: readonly string[]): Promise<void>;
   /** Makes the source unavailable until the next `publish`. */
   interrupt(): Promise<void>;
+  /** Frees the resources of the harness when its case has ended. */
   dispose(): Promise<void>;
 }
 

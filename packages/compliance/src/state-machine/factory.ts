@@ -37,6 +37,7 @@ export interface StateMachineFactory<Command, Query, Result> {
 
 /** An older release of the same state machine. */
 export interface OlderMachine<Command, Query, Result> {
+  /** Returns a new state machine of the older code, in its initial state. */
   create(): StateMachine<Command, Query, Result>;
   /** Generates a command as the older release would, following the same rules as the factory's `command`. */
   command(random: SimRandom): Command;

@@ -34,6 +34,7 @@ export interface ComplianceReport {
 
 /** The options of {@link reportOf}. */
 export interface ReportOptions {
+  /** The descriptor of the tested plugin, which the report names. */
   readonly plugin?: PluginDescriptor;
   /** The clock for timing cases. By default nothing is timed, so that identical runs give identical reports. */
   readonly clock?: Pick<Clock, 'now'>;

@@ -14,9 +14,12 @@ export interface SuiteCase {
 
 /** The functions needed from a test runner. Vitest, Jest, Mocha and node:test all provide them. */
 export interface Runner {
+  /** Groups the tests that `body` registers under one name. */
   describe(name: string, body: () => void): unknown;
+  /** Registers one test, which fails if its function rejects. */
   it: {
     (title: string, run: () => Promise<void>): unknown;
+    /** Registers a test that is reported as skipped. */
     skip(title: string, run: () => Promise<void>): unknown;
   };
 }

@@ -10,6 +10,7 @@ export interface TicketValidatorHarness {
   issue(claims: TicketClaims): Promise<string>;
   /** Returns a well-formed ticket with these claims, from an issuer that the validator does not trust. */
   forge(claims: TicketClaims): Promise<string>;
+  /** Frees the resources of the harness when its case has ended. */
   dispose?(): Promise<void>;
 }
 

@@ -30,5 +30,6 @@ export interface TransportHarness {
 /** Creates the harnesses that the suite tests. */
 export interface TransportFactory {
   readonly abilities: readonly TransportAbility[];
+  /** Resolves with a new harness for one case. */
   create(): Promise<TransportHarness>;
 }

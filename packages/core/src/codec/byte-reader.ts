@@ -8,6 +8,7 @@ export class DecodeError extends Error {
   }
 
   override readonly name = 'DecodeError';
+  /** The position in the input at which decoding failed, in bytes. */
   readonly offset: number;
 
   constructor(message: string, offset: number) {
@@ -29,26 +30,32 @@ export class ByteReader {
     this.#offset = from;
   }
 
+  /** The position of the next byte to read. */
   get offset(): number {
     return this.#offset;
   }
 
+  /** The number of bytes that have not been read. */
   get remaining(): number {
     return this.#bytes.length - this.#offset;
   }
 
+  /** Reads one byte as an unsigned integer. */
   u8(): number {
     return this.#bytes[this.#advance(1)] as number;
   }
 
+  /** Reads an unsigned integer of four bytes, little-endian. */
   u32(): number {
     return this.#view.getUint32(this.#advance(4), true);
   }
 
+  /** Reads an unsigned integer of eight bytes, little-endian, which must be a safe integer. */
   u64(): number {
     return readSafeInteger(this.#view, this.#advance(8));
   }
 
+  /** Reads an unsigned integer with seven bits in each byte, lowest bits first (LEB128). */
   varint(): number {
     const start = this.#offset;
     const first = this.u8();
@@ -87,6 +94,7 @@ export class ByteReader {
     return this.raw(length);
   }
 
+  /** Reads UTF-8 text with a length prefix. It throws `DecodeError` if the text is invalid, or longer than `limit` bytes. */
   text(limit: number = Number.MAX_SAFE_INTEGER): string {
     const start = this.#offset;
     const bytes = this.bytes(limit);

@@ -22,10 +22,12 @@ export class ByteWriter {
     this.#bytes = new Uint8Array(capacity);
   }
 
+  /** The number of bytes written so far. */
   get length(): number {
     return this.#offset - this.#pieceStart;
   }
 
+  /** Appends an unsigned integer of one byte. */
   u8(value: number): this {
     this.#ensureCapacity(1);
     this.#bytes[this.#offset] = value;
@@ -33,6 +35,7 @@ export class ByteWriter {
     return this;
   }
 
+  /** Appends an unsigned integer of four bytes, little-endian. */
   u32(value: number): this {
     this.#ensureCapacity(4);
     this.#view.setUint32(this.#offset, value, true);

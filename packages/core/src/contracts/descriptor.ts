@@ -20,6 +20,7 @@ export interface PluginDescriptor {
   readonly name: string;
   /** The plugin's own version, used in messages. */
   readonly version: string;
+  /** The contract that the plugin implements, such as `log-store`. */
   readonly contract: ContractName;
   /** The version of the contract that the plugin was written for. */
   readonly contractVersion: number;

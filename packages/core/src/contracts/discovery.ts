@@ -11,6 +11,7 @@ export const MAX_DISCOVERED_ADDRESSES = 256;
  * include the calling node and nodes that are not ready yet, or the group cannot be initialized.
  */
 export interface Discovery {
+  /** Names the plugin, its version, and the version of the contract that it implements. */
   readonly descriptor: PluginDescriptor;
   /**
    * Resolves with the current addresses, each once, in the form that the transport dials: `HOST:PORT` or `[IPv6]:PORT` for WebSockets. An

@@ -53,6 +53,7 @@ export interface TicketClaims {
  * request with a ticket, and when a process asks to join. The node enforces the claims.
  */
 export interface TicketValidator {
+  /** Names the plugin, its version, and the version of the contract that it implements. */
   readonly descriptor: PluginDescriptor;
   /**
    * Resolves with the claims of a ticket that is authentic and has not expired. Calls may overlap, and a ticket may be presented many times.

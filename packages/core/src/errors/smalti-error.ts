@@ -29,8 +29,10 @@ export class SmaltiError extends Error {
 
   override readonly name: string = 'SmaltiError';
   readonly code: ErrorCode;
+  /** True if the same call may succeed later. Check `outcome` before you repeat a write. */
   readonly retryable: boolean;
   readonly outcome: Outcome;
+  /** Values that describe the failure, for programs. The fields depend on the [code](docs/reference/errors.md). */
   readonly details: Readonly<Record<string, unknown>>;
 
   constructor(code: ErrorCode, message: string, facts: ErrorFacts = {}) {

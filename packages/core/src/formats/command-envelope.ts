@@ -26,6 +26,7 @@ export interface PlainCommand extends RunPart {
 
 /** The fields shared by all envelopes that use a sequence number of a client session. */
 export interface SessionPlace {
+  /** The client session in which the command is numbered. */
   readonly session: SessionKey;
   /** The sequence number, starting at 1. All commands of an atomic run share one number. */
   readonly sequence: number;

@@ -29,6 +29,7 @@ export interface Member {
  * majority of `voters` and a majority of `outgoing`.
  */
 export interface Configuration {
+  /** The members whose votes count towards a quorum. */
   readonly voters: readonly Member[];
   /** The voters of the old configuration during joint consensus, and empty otherwise. */
   readonly outgoing: readonly Member[];

@@ -33,8 +33,11 @@ export type EntryKind = (typeof EntryKind)[keyof typeof EntryKind];
  * frame's checksum covers the cluster id, index, term, kind, stamp and payload.
  */
 export interface Entry {
+  /** The position in the log. The first entry has index 1. */
   readonly index: Index;
+  /** The term of the leader that created the entry. */
   readonly term: Term;
+  /** Determines how the payload is interpreted. */
   readonly kind: EntryKind;
   /** Group time in milliseconds. It is never less than that of the previous entry. */
   readonly stamp: number;

@@ -12,12 +12,17 @@ export const CLIENT_SESSION_BYTES = 16;
 
 /** Identifies a command within a client session. It can be stored or sent, and passed to `outcome` later. */
 export interface CommandId {
+  /** The client session in which the command is numbered. */
   readonly session: ClientSessionId;
   /** The sequence number within the session, starting at 1. */
   readonly sequence: number;
 }
 
-/** @throws RangeError if the text is not 32 lower-case hex digits. */
+/**
+ * Validates the text, and returns it as the id of a client session.
+ *
+ * @throws RangeError if the text is not 32 lower-case hex digits.
+ */
 export function toClientSessionId(text: string): ClientSessionId {
   if (!/^[0-9a-f]{32}$/.test(text)) {
     throw new RangeError(
@@ -56,11 +61,13 @@ export function writeSessionKey(writer: ByteWriter, key: SessionKey): void {
 /** The commands of one client arrive together, so the last conversion is kept. */
 let lastConversion: { readonly id: ClientSessionId; readonly key: SessionKey } | null = null;
 
+/** Converts the id of a client session to the key that log entries carry. */
 export function sessionKeyOf(id: ClientSessionId): SessionKey {
   if (lastConversion?.id !== id) lastConversion = { id, key: sessionKeyAt(fromHex(id), 0) };
   return lastConversion.key;
 }
 
+/** Converts the key of a client session to its id of 32 hex digits. */
 export function sessionIdOf(key: SessionKey): ClientSessionId {
   let id = '';
   for (let i = 0; i < key.length; i++) id += key.charCodeAt(i).toString(16).padStart(4, '0');

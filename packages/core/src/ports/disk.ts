@@ -25,6 +25,7 @@ export class DiskError extends Error {
 
   override readonly name = 'DiskError';
   readonly code: DiskErrorCode;
+  /** The path on which the operation failed. */
   readonly path: string;
 
   constructor(code: DiskErrorCode, path: string, message: string, cause?: unknown) {
@@ -45,6 +46,7 @@ export type DiskCallback<T = void> = (error: DiskError | null, value: T) => void
  * `sync`. If it failed with `full`, they may rewrite all of that data and then sync.
  */
 export interface DiskFile {
+  /** The path under which the file was opened. */
   readonly path: string;
   /** Writes all bytes at the offset. A short write is a failure. The caller must not modify the bytes until `done` is called. */
   writeAt(offset: number, bytes: Uint8Array, done: DiskCallback): void;
@@ -73,17 +75,20 @@ export interface DiskFile {
   allocate(length: number, done: DiskCallback): void;
   /** Shortens the file, or extends it sparsely. */
   truncate(length: number, done: DiskCallback): void;
+  /** Passes the length of the file in bytes to `done`. */
   size(done: DiskCallback<number>): void;
   /**
    * Lets the disk close the file's descriptor between reads, so that many files can stay open. No change may be in flight. Afterwards the
    * caller uses only `readAt`, `readNow` and `close`, and does not read the file once it is renamed or unlinked.
    */
   park?(): void;
+  /** Closes the file, without making its writes durable. */
   close(done: DiskCallback): void;
 }
 
 /** A lock that is held until it is released or the process ends, however it ends. */
 export interface DiskLock {
+  /** Releases the lock, so that another process can take it. */
   release(done: DiskCallback): void;
 }
 
@@ -101,12 +106,17 @@ export type OpenMode =
 export interface Disk {
   /** The location of the disk for messages, e.g. an absolute path. */
   readonly location: string;
+  /** Opens an existing file or creates a new one, according to `mode`, and passes it to `done`. */
   open(path: string, mode: OpenMode, done: DiskCallback<DiskFile>): void;
+  /** Creates a folder. Its name is durable after `syncDirectory` of its parent. */
   makeDirectory(path: string, done: DiskCallback): void;
   /** Names in a folder, sorted by code unit, without `.` and `..`. */
   list(path: string, done: DiskCallback<readonly string[]>): void;
+  /** Renames a file. The new name is durable after `syncDirectory`. */
   rename(from: string, to: string, done: DiskCallback): void;
+  /** Removes a file's name. The removal is durable after `syncDirectory`. */
   unlink(path: string, done: DiskCallback): void;
+  /** Makes the names that were created, renamed or unlinked in this folder durable. */
   syncDirectory(path: string, done: DiskCallback): void;
   /** Takes the exclusive lock at `path`. If it is held, fails with `locked` and names the holder where possible. */
   lock(path: string, done: DiskCallback<DiskLock>): void;

@@ -3,9 +3,13 @@ export type LogFields = Readonly<Record<string, unknown>>;
 
 /** The port (injected interface) for logging. Calls never throw and never block. */
 export interface Logger {
+  /** Logs a detail that matters only for diagnosis. */
   debug(message: string, fields?: LogFields): void;
+  /** Logs an event of normal operation. */
   info(message: string, fields?: LogFields): void;
+  /** Logs a problem despite which the node continues. */
   warn(message: string, fields?: LogFields): void;
+  /** Logs a failure that needs an operator's attention. */
   error(message: string, fields?: LogFields): void;
   /** Returns a logger that adds these fields to every line. */
   with(fields: LogFields): Logger;

@@ -6,7 +6,9 @@ export type Term = number & { readonly __brand: 'Term' };
 
 /** Identifies one entry: within a cluster, index and term together are unique (Raft §5.3). */
 export interface Cursor {
+  /** The term of the leader that created the entry. */
   readonly term: Term;
+  /** The position in the log. The first entry has index 1. */
   readonly index: Index;
 }
 

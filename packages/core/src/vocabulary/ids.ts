@@ -38,32 +38,56 @@ function checkFormat(value: string, form: RegExp, what: string, rule: string): s
   return value;
 }
 
-/** @throws RangeError if the text is not 1 to 64 characters of `A-Z a-z 0-9 . _ -`. */
+/**
+ * Validates the text, and returns it as a node id.
+ *
+ * @throws RangeError if the text is not 1 to 64 characters of `A-Z a-z 0-9 . _ -`.
+ */
 export function toPeerId(text: string): PeerId {
   return checkFormat(text, NAME, 'a node id', '1 to 64 characters of A-Z a-z 0-9 . _ -') as PeerId;
 }
 
-/** @throws RangeError if the text is not 1 to 64 characters of `A-Z a-z 0-9 . _ -`. */
+/**
+ * Validates the text, and returns it as the name of a network.
+ *
+ * @throws RangeError if the text is not 1 to 64 characters of `A-Z a-z 0-9 . _ -`.
+ */
 export function toNetworkId(text: string): NetworkId {
   return checkFormat(text, NAME, 'a network id', '1 to 64 characters of A-Z a-z 0-9 . _ -') as NetworkId;
 }
 
-/** @throws RangeError if the text is not 64 lower-case hex digits. */
+/**
+ * Validates the text, and returns it as a group id.
+ *
+ * @throws RangeError if the text is not 64 lower-case hex digits.
+ */
 export function toGroupId(text: string): GroupId {
   return checkFormat(text, HEX64, 'a group id', '64 hex digits') as GroupId;
 }
 
-/** @throws RangeError if the text is not 32 lower-case hex digits. */
+/**
+ * Validates the text, and returns it as a cluster id.
+ *
+ * @throws RangeError if the text is not 32 lower-case hex digits.
+ */
 export function toClusterId(text: string): ClusterId {
   return checkFormat(text, HEX32, 'a cluster id', '32 hex digits') as ClusterId;
 }
 
-/** @throws RangeError if the text is not 32 lower-case hex digits. */
+/**
+ * Validates the text, and returns it as the id of a data directory.
+ *
+ * @throws RangeError if the text is not 32 lower-case hex digits.
+ */
 export function toIncarnation(text: string): Incarnation {
   return checkFormat(text, HEX32, 'an incarnation', '32 hex digits') as Incarnation;
 }
 
-/** @throws RangeError if the text is not 16 lower-case hex digits. */
+/**
+ * Validates the text, and returns it as the id of one start of a process.
+ *
+ * @throws RangeError if the text is not 16 lower-case hex digits.
+ */
 export function toBootNonce(text: string): BootNonce {
   return checkFormat(text, HEX16, 'a boot nonce', '16 hex digits') as BootNonce;
 }

@@ -57,6 +57,7 @@ export interface ActionContext {
 type ActionHandler = (input: never, context: ActionContext) => unknown;
 
 interface ActionOptions {
+  /** Runs one attempt with the task's input. The attempt fails if it throws or rejects, and its result is dropped. */
   readonly run: ActionHandler;
   /** The task fails after this many attempts, including those that a leader change has interrupted or prevented. Default: 10. */
   readonly maxAttempts?: number;
@@ -177,7 +178,12 @@ export interface ServiceDefinition<Commands = unknown, Queries = unknown>
   /** From this machine version on, only the leader runs handlers. */
   readonly logWritesSince: number;
   /** Carries the types only, and is never set. */
-  readonly types?: { readonly commands: Commands; readonly queries: Queries };
+  readonly types?: {
+    /** The type of the declared commands. */
+    readonly commands: Commands;
+    /** The type of the declared queries. */
+    readonly queries: Queries;
+  };
   /**
    * Encodes a call of a command, for `group.execute`. The leader runs the schema.
    * @throws SmaltiError `BAD_OPTION` for an unknown name; `ENCODING` if the input cannot be encoded.

@@ -31,6 +31,7 @@ export interface MachineContext {
  * are declared here because the node needs them before it opens its directory, and `smalti restore` never calls `open`.
  */
 export interface MachineOpener<Machine extends AnyStateMachine = AnyStateMachine> {
+  /** The {@link StateMachine.signature} of the machine. */
   readonly signature: string;
   /** Default: 1. */
   readonly version?: number;

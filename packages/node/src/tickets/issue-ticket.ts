@@ -20,6 +20,7 @@ export interface IssueTicketOptions {
   readonly key: string | Uint8Array | undefined;
   /** Identifies the holder, such as a user id. */
   readonly subject: string;
+  /** The rights of the holder. Everything that is not granted is denied. */
   readonly grants: TicketGrants;
   /** The lifetime in milliseconds, or a string such as `1h`. The expiry is rounded up to a whole second. Default: 15 minutes. */
   readonly ttlMs?: number | string | undefined;

@@ -104,7 +104,9 @@ export function resolveLimits(
 
 /** Returns the maximum size of a large command. It travels to the leader in one message, and a leader may append it as one entry. */
 export function largeCommandBytes(limits: {
+  /** The size limit of an ordinary command, in bytes. */
   readonly maxCommandBytes: number;
+  /** The largest command that one message of the transport can carry, in bytes. Default: no limit. */
   readonly carriedBytes?: number;
 }): number {
   const { maxCommandBytes, carriedBytes = Number.POSITIVE_INFINITY } = limits;

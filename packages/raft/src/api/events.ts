@@ -101,6 +101,7 @@ export type GroupEvent =
 
 /** Options for `group.events()`. */
 export interface EventOptions {
+  /** Ends the stream of events when it is aborted. */
   readonly signal?: AbortSignal;
   /** The number of events buffered for a slow consumer before the oldest are dropped. At least 2. Default 1,024. */
   readonly buffer?: number;

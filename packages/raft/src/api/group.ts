@@ -48,7 +48,9 @@ export type GroupStatusSource = Pick<Group<never, never, never>, 'status' | 'eve
 
 /** Options for `createNode`. */
 export interface NodeOptions {
+  /** The name of the network, from `toNetworkId`. Nodes of different networks never connect. */
   readonly network: NetworkId;
+  /** The clock, timers, randomness, logger and other services of the host, such as `nodePlatform()`. */
   readonly platform: Platform & { readonly meter: GroupMeter };
   /** The open log store, which also provides the node's identity. The node closes it. */
   readonly store: LogStore;
@@ -66,11 +68,17 @@ export interface NodeOptions {
 
 /** The join options from which a group's id is derived. */
 export interface GroupNames {
+  /** The same keys as {@link JoinOptions.keys}. */
   readonly keys: readonly Uint8Array[];
+  /** The same value as {@link JoinOptions.group}. */
   readonly group?: GroupId;
+  /** The state machine, of which only the signature is read. */
   readonly machine: Pick<AnyStateMachine, 'signature'>;
+  /** The same strategies as {@link JoinOptions.sync}. */
   readonly sync: readonly Pick<AnyStateSync, 'signature'>[];
+  /** The same strategies as {@link JoinOptions.namedBy}. */
   readonly namedBy?: readonly Pick<AnyStateSync, 'signature'>[];
+  /** The same signatures as {@link JoinOptions.validators}. */
   readonly validators?: readonly string[];
 }
 
@@ -86,6 +94,10 @@ export interface JoinOptions<Command, Query, Result> {
    * removed from `keys`. Without the option, the node cannot find its log.
    */
   readonly group?: GroupId;
+  /**
+   * This node's replica, in its initial state. For a service or a defined machine, call the definition, as in `machine: bank()`. Its
+   * signature is part of the group id. The group closes the machine, unless `join` rejects.
+   */
   readonly machine: StateMachine<Command, Query, Result>;
   /** While this node is the leader, runs certain commands in advance and logs their effects instead of the commands. Default: none. */
   readonly preparer?: CommandPreparer<Command>;
@@ -187,8 +199,14 @@ export interface JoinOptions<Command, Query, Result> {
    * first one that an uninitialized node learns of.
    */
   readonly cluster?: string;
+  /** Sets the heartbeat interval and the election timeouts. A field that is left out has its default. */
   readonly timing?: Partial<Timing>;
+  /**
+   * Chooses how strong reads are confirmed. By default they take a round of heartbeats, which `{ lease: {} }` saves under the conditions
+   * of {@link LeaseOptions}.
+   */
   readonly reads?: ReadOptions;
+  /** Limits the size of commands, the pending calls and the replication buffers. A field that is left out has its default. */
   readonly limits?: Partial<Limits>;
   /** Enables checkpoints. By default there are none, so the whole log is kept and replayed at each start. */
   readonly checkpoints?: CheckpointOptions;
@@ -236,6 +254,7 @@ export type CommandOutcome<Result> =
 
 /** Options for `ready`. */
 export interface ReadyOptions {
+  /** Ends the wait with `ABORTED`. */
   readonly signal?: AbortSignal;
   /** The timeout in milliseconds. It must be finite and at least 0, or the call fails with `BAD_OPTION`. Default: no timeout. */
   readonly timeoutMs?: number;
@@ -340,6 +359,7 @@ export interface GroupHandle<Command, Query, Result> extends AsyncDisposable {
    * among the handle's commands.
    */
   feed(command: Command, options?: CallOptions): Promise<Fed>;
+  /** Sends an atomic run of commands in the manner of {@link feed}, and resolves with the range of their log indices. */
   feedMany(commands: readonly Command[], options?: CallOptions): Promise<Fed>;
   /**
    * Queries the state machine. `consistency` defaults to `strong`; an invalid value rejects with `BAD_OPTION`.
@@ -403,6 +423,10 @@ export interface Group<Command, Query, Result> extends GroupHandle<Command, Quer
   readonly checkpoints: Checkpoints;
   /** Reads this node's committed entries, for example to archive them. Every group that `join` returns has it. */
   readonly log?: CommittedLog;
+  /**
+   * Returns a new handle, for example for one client of your server. Its commands take effect in call order, and it can use only its own
+   * share of the group's capacity: {@link Limits.maxHandlePending} and {@link Limits.maxHandleBytes}. Close it when that client leaves.
+   */
   handle(): GroupHandle<Command, Query, Result>;
   /**
    * Resolves the unknown outcome of a command that was sent on any node. `id` is the `details.id` of its error. Ask only once, because the
@@ -441,6 +465,10 @@ export interface Group<Command, Query, Result> extends GroupHandle<Command, Quer
    * After `TIMEOUT` or `ABORTED` the skip may still be committed. Other errors are `BAD_OPTION`, `GROUP_CLOSED`, `STOPPED` and `REMOVED`.
    */
   skip(index: number, options: SkipOptions): Promise<SkippedCommand>;
+  /**
+   * Returns this node's current view of the group, such as its role, the leader and its log positions, without asking another node.
+   * [Status and events](docs/reference/status.md) explains the fields.
+   */
   status(): GroupStatus;
   /**
    * The current group time, in milliseconds since 1970. A command sent now is stamped with about this time. Null while this node does not

@@ -2,11 +2,17 @@ import type { Clock, Compressor, Hasher, Logger, Meter, Random, Scheduler } from
 
 /** The services that a node needs from its host. `@smalti/platform-node` implements them for Node.js. */
 export interface Platform {
+  /** Provides the monotonic time for timeouts, and the wall clock for group time. */
   readonly clock: Clock;
+  /** Runs timers and deferred work. */
   readonly scheduler: Scheduler;
+  /** Provides the randomness for ids, nonces and election timeouts. */
   readonly random: Random;
+  /** Computes the hashes for ids, chunk names and handshakes. */
   readonly hasher: Hasher;
+  /** Receives the node's log messages. */
   readonly logger: Logger;
+  /** Receives the node's metrics. */
   readonly meter: Meter;
   /** Without a compressor, the node neither sends nor receives compressed data. */
   readonly compressor?: Compressor;
@@ -22,7 +28,14 @@ export interface Platform {
    * The used bytes and the limit of the heap, both without the young generation. With them, a paged node stops its state machine before
    * the changes of one command exhaust the heap.
    */
-  readonly heap?: { readonly lasting: number; readonly limit: number } | undefined;
+  readonly heap?:
+    | {
+        /** The bytes in use, without the young generation. */
+        readonly lasting: number;
+        /** The size to which `lasting` can grow, in bytes. */
+        readonly limit: number;
+      }
+    | undefined;
 }
 
 /**
@@ -114,6 +127,7 @@ export interface Limits {
 
 /** Options for a call that waits. */
 export interface CallOptions {
+  /** Ends the call with `ABORTED`. A command that was already sent may still be applied: check the error's `outcome`. */
   readonly signal?: AbortSignal;
   /** The timeout in milliseconds. It must be finite and at least 0, or the call fails with `BAD_OPTION`. Default 10,000. */
   readonly timeoutMs?: number;

@@ -49,8 +49,11 @@ export interface PreparationLimits {
  * entry.
  */
 export interface MachineFork<Command> {
+  /** Applies a command to the fork, without changing the real state. */
   apply(command: Command, context: ApplyContext): void;
   /**
+   * Advances the fork to `context.time`, as a tick entry does.
+   *
    * @param jumpMs if above 0, the machine's `timeJumped` is called before its `tick`.
    * @param leadMs if given, the machine's `setCalendarLead` is called before its `tick`.
    */

@@ -22,14 +22,18 @@ export interface When {
   leaderElected(options?: CallOptions): Promise<PeerId>;
   /** Resolves at the next change of leader, with null if there is then none. */
   leaderChanged(options?: CallOptions): Promise<PeerId | null>;
+  /** Resolves when this node knows `id` as the leader. */
   leaderIs(id: PeerId, options?: CallOptions): Promise<void>;
+  /** Resolves when this node is the leader, or at once if it already is. */
   isLeader(options?: CallOptions): Promise<void>;
+  /** Resolves when this node knows a leader other than itself. */
   isFollower(options?: CallOptions): Promise<void>;
   /**
    * Resolves when this node knows a leader and has caught up. It has then applied everything committed before that leader's term, and
    * everything up to the leader's last announced commit index. The node stays online until it loses its leader, even if it falls behind.
    */
   online(options?: CallOptions): Promise<void>;
+  /** Resolves when this node is not online, as {@link When.online} defines it. */
   offline(options?: CallOptions): Promise<void>;
   /**
    * Resolves when this node is online and it is safe to stop another one. For a member with a disk, that is the same as `online`. A node

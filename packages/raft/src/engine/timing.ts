@@ -5,8 +5,11 @@
 
 /** The heartbeat interval, and the range of the random election timeout. */
 export interface ElectionTiming {
+  /** The interval between a leader's heartbeats, in milliseconds. */
   readonly heartbeatMs: number;
+  /** The minimum of the random election timeout, in milliseconds. */
   readonly electionMinMs: number;
+  /** The maximum of the random election timeout, in milliseconds. */
   readonly electionMaxMs: number;
 }
 

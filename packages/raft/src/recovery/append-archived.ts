@@ -14,6 +14,7 @@ import { Translator } from './translator.ts';
 
 /** Committed entries of an old cluster that follow one of its checkpoints. */
 export interface ArchivedEntries {
+  /** The root of the old cluster's checkpoint that the entries follow. */
   readonly checkpoint: CheckpointRoot;
   /** Consecutive entries, beginning right after the checkpoint. */
   readonly batches: AsyncIterable<readonly Entry[]>;

@@ -7,6 +7,7 @@ const CHUNKS_PER_READ = 64;
 
 /** A node's stores for one group. They must be open, and not in use elsewhere. */
 export interface GroupStores {
+  /** The group's open log. */
   readonly log: GroupLog;
   /** Null for a group that keeps no checkpoints. */
   readonly checkpoints: SnapshotStore | null;

@@ -25,12 +25,15 @@ const MEMBER_REFUSAL_CODES: ReadonlySet<Refusal['code']> = new Set([
 export interface FindRunningOptions {
   /** The identity of the surviving node, which the members know. */
   readonly self: StoreIdentity;
+  /** The name of the network, from `toNetworkId`. Nodes of different networks never connect. */
   readonly network: NetworkId;
   /** The keys that the group accepts. */
   readonly keys: readonly Uint8Array[];
   /** A transport used only for this call. The caller closes it. */
   readonly transport: Transport;
+  /** Provides the time for timeouts. */
   readonly clock: Clock;
+  /** Provides the randomness for handshakes. */
   readonly random: Random;
   /** How long to wait for answers, in milliseconds. */
   readonly withinMs: number;

@@ -24,7 +24,9 @@ import { type GroupStores, reachableChunks } from './group-stores.ts';
 
 /** Describes the data that one surviving replica has of a group. */
 export interface SurvivingReplica {
+  /** The id of the cluster that the replica belonged to. */
   readonly cluster: ClusterId;
+  /** The id of the group whose state the replica holds. */
   readonly group: GroupId;
   /** The checkpoint from which the log continues; null if the log is complete from the first entry. */
   readonly checkpoint: Manifest | null;

@@ -24,7 +24,10 @@ export interface CrashItem {
 export type CrashChoice = (
   | { /** Decides each item randomly. */ readonly random: SimRandom }
   | { /** Keeps all unsynced state, or none of it. */ readonly keep: 'everything' | 'nothing' }
-  | { readonly choose: (item: CrashItem, options: number) => number }
+  | {
+      /** Picks the fate of each unsynced item, as a number from 0 to below `options`. */
+      readonly choose: (item: CrashItem, options: number) => number;
+    }
 ) & {
   /** Also tears sectors, so that one starts with new contents and ends with the previous ones. By default sectors are atomic. */
   readonly tornSectors?: boolean;

@@ -18,12 +18,15 @@ import { BLOCK_BYTES, type SectorFile } from './sector-file.ts';
 
 /** The part of a `Simulation` that a disk needs. */
 export interface DiskHost {
+  /** Calls `run` after `delayMs` of virtual time. `label` names the event. */
   schedule(delayMs: number, label: string, run: () => void): Scheduled;
 }
 
 /** A process that uses a disk, normally a `SimProcess`. Callbacks run in that process. A dead process can no longer affect the disk. */
 export interface DiskUser {
+  /** True until the process has ended. */
   readonly alive: boolean;
+  /** Calls `run` in the process after `delayMs` of virtual time. `label` names the event. */
   post(delayMs: number, label: string, run: () => void): Scheduled;
   /** Like `post`, but runs within the current event. */
   run(label: string, work: () => void): void;
@@ -82,10 +85,15 @@ export interface Submission<T> {
  */
 export class SimDisk implements Disk {
   readonly location: string;
+  /** Returns an operation's duration in milliseconds. Replace it to simulate a slow disk. */
   latency: (operation: DiskOperation) => number;
+  /** The total size of all blocks, in bytes. Lower it to simulate a full disk. */
   capacity: number;
+  /** The current value of {@link SimDiskOptions.copyOnWrite}, which a test may change. */
   copyOnWrite: boolean;
+  /** While true, file syncs succeed without making anything durable. */
   ignoreSync: boolean;
+  /** While true, directory syncs succeed without making anything durable. */
   ignoreDirectorySync: boolean;
   readonly #host: DiskHost;
   readonly #random: SimRandom;
@@ -264,10 +272,12 @@ export class SimDisk implements Disk {
     return copy;
   }
 
+  /** Opens an existing file or creates a new one, according to `mode`, and passes it to `done`. */
   open(path: string, mode: OpenMode, done: DiskCallback<DiskFile>): void {
     this.#defaultView.open(path, mode, done);
   }
 
+  /** Creates a folder. Its name is durable after `syncDirectory` of its parent. */
   makeDirectory(path: string, done: DiskCallback): void {
     this.#defaultView.makeDirectory(path, done);
   }
@@ -276,14 +286,17 @@ export class SimDisk implements Disk {
     this.#defaultView.list(path, done);
   }
 
+  /** Renames a file. The new name is durable after `syncDirectory`. */
   rename(from: string, to: string, done: DiskCallback): void {
     this.#defaultView.rename(from, to, done);
   }
 
+  /** Removes a file's name. The removal is durable after `syncDirectory`. */
   unlink(path: string, done: DiskCallback): void {
     this.#defaultView.unlink(path, done);
   }
 
+  /** Makes the names that were created, renamed or unlinked in this folder durable. */
   syncDirectory(path: string, done: DiskCallback): void {
     this.#defaultView.syncDirectory(path, done);
   }

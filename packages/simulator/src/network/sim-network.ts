@@ -73,6 +73,7 @@ interface Direction {
  * direction, until the connection is reset after `detectionMs`. A cut that heals before any message is lost has no effect.
  */
 export class SimNetwork implements Medium {
+  /** The time until a connection is reset after a loss or a cut, in milliseconds. */
   detectionMs: number;
   #conditions: LinkConditions;
   readonly #sim: Simulation;

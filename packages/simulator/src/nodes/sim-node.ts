@@ -16,6 +16,7 @@ export interface WallClock {
 
 /** The options of a {@link SimNode}. */
 export interface SimNodeOptions {
+  /** Sets the latency, the capacity and the other options of the node's disk. */
   readonly disk?: SimDiskOptions;
 }
 
@@ -33,6 +34,7 @@ export interface SimPorts {
  * those of the old process do nothing.
  */
 export class SimNode {
+  /** Identifies the node in the simulation. */
   readonly name: string;
   readonly wall: WallClock = { offset: 0, drift: 0 };
   /** The node's disk, with fault injection. It outlives the node's processes. */
@@ -57,6 +59,7 @@ export class SimNode {
     return this.#process;
   }
 
+  /** True while the node has a live process. */
   get running(): boolean {
     return this.#process.alive;
   }

@@ -9,6 +9,7 @@ const NOT_SCHEDULED: Timer = Object.freeze({ cancel: () => {} });
  * paused, and dropped once it is dead.
  */
 export class SimProcess {
+  /** The name of the node on which the process runs. */
   readonly node: string;
   /** 1 for the node's first process, incremented at each restart. */
   readonly epoch: number;
@@ -29,10 +30,12 @@ export class SimProcess {
     this.scheduler = this.#makeScheduler();
   }
 
+  /** True until the process has ended. */
   get alive(): boolean {
     return this.#alive;
   }
 
+  /** True while the process is suspended, so that its events wait. */
   get paused(): boolean {
     return this.#paused;
   }

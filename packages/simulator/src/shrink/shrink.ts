@@ -8,7 +8,12 @@ export interface ShrinkOptions<Item> {
    */
   readonly fails: (items: readonly Item[]) => Promise<boolean>;
   /** The time of the failure, and a function that returns each item's time. Items after the failure are dropped first. */
-  readonly failure?: { readonly at: number; readonly timeOf: (item: Item) => number };
+  readonly failure?: {
+    /** The time at which the original run failed. */
+    readonly at: number;
+    /** Returns the time at which an item takes effect. */
+    readonly timeOf: (item: Item) => number;
+  };
   /**
    * Returns simpler replacements for an item, simplest first, or none. Repeated simplification must terminate. This function is called
    * once per item.

@@ -17,6 +17,7 @@ export interface SimulationOptions {
    * after the next event, at the same point in every run. The default is 32.
    */
   readonly microtaskTurns?: number;
+  /** Sets the initial conditions of the simulated network. */
   readonly network?: SimNetworkOptions;
 }
 
@@ -48,6 +49,7 @@ const RESOLVED = Promise.resolve();
  * ```
  */
 export class Simulation {
+  /** The seed from which all randomness of the run derives. The same seed repeats the run. */
   readonly seed: number | string;
   /** Randomness for the test itself, and for anything that does not belong to a node. */
   readonly random: SimRandom;

@@ -33,7 +33,16 @@ export interface CheckpointBase {
   readonly encoding: string;
   /** The checkpoint format, from which a later cutter learns which keys it must convert. */
   readonly format?: CheckpointFormat;
-  readonly sections: ReadonlyMap<string, { readonly top: Subtree; readonly positions: SpanPositions }>;
+  /** The sections of the earlier checkpoint, by name. */
+  readonly sections: ReadonlyMap<
+    string,
+    {
+      /** The top of the section's Merkle tree. */
+      readonly top: Subtree;
+      /** The positions of the snapshot's spans among the section's items. */
+      readonly positions: SpanPositions;
+    }
+  >;
 }
 
 /** A section that is being split into chunks. */
@@ -51,9 +60,11 @@ interface OpenSection {
 
 /** The input of a {@link CheckpointCutter}. */
 export interface CheckpointCutterOptions {
+  /** The metadata that goes into the root chunk. */
   readonly header: CheckpointHeader;
   /** The items of each section, by section name. They must not change until the cutter has finished. */
   readonly sections: ReadonlyMap<string, ItemSource>;
+  /** Computes the SHA-256 hashes that name the chunks. */
   readonly hasher: Hasher;
   /** Allocates the bytes of chunks. By default each chunk gets its own buffer. */
   readonly memory?: ChunkMemory;

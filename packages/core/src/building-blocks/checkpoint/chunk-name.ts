@@ -5,7 +5,11 @@ import type { Hasher } from '../../ports/hasher.ts';
 /** The size of a chunk's name (its SHA-256) inside another chunk, in bytes. */
 export const NAME_BYTES = 32;
 
-/** @throws RangeError if the text is not 64 lower-case hex digits. */
+/**
+ * Validates a SHA-256 hash in hex, and returns it as a chunk name.
+ *
+ * @throws RangeError if the text is not 64 lower-case hex digits.
+ */
 export function toChunkName(text: string): ChunkName {
   if (!/^[0-9a-f]{64}$/.test(text)) {
     throw new RangeError(`invalid chunk name ${JSON.stringify(text.slice(0, 80))}: must be 64 hex digits`);

@@ -14,7 +14,9 @@ import { openRoot } from './verify.ts';
 
 /** The options of a {@link ChunkPlan}. */
 export interface ChunkPlanOptions {
+  /** The root hash of the checkpoint whose chunks are wanted. */
   readonly root: ChunkName;
+  /** Computes the SHA-256 hashes by which the data is verified. */
   readonly hasher: Hasher;
   /**
    * Returns true if this chunk and its whole subtree are stored locally, for example because the chunk is reachable from the root of a

@@ -27,8 +27,11 @@ export interface CheckpointFormat {
    * (the frontier, in lower-case hex) have version 1, with these sizes.
    */
   readonly unconverted?: {
+    /** The first key that is not converted yet, in lower-case hex. */
     readonly fromKey: string;
+    /** The minimum size of an unconverted chunk, in bytes. */
     readonly minBytes: number;
+    /** The target size of an unconverted chunk, in bytes. */
     readonly targetBytes: number;
   };
 }
@@ -103,7 +106,11 @@ export function maxInnerKeyBytes({ minBytes }: CheckpointFormat): number {
   return Math.min(MAX_INNER_KEY_BYTES, minBytes >> 2);
 }
 
-/** @throws RangeError unless the version is known and the sizes are integers with 256 <= minBytes < targetBytes < maxBytes <= 131072. */
+/**
+ * Validates a checkpoint format, and returns it.
+ *
+ * @throws RangeError unless the version is known and the sizes are integers with 256 <= minBytes < targetBytes < maxBytes <= 131072.
+ */
 export function checkFormat(format: CheckpointFormat): CheckpointFormat {
   const { version, maxBytes, unconverted } = format;
   if (version !== CHECKPOINT_VERSION && version !== NEWEST_CHECKPOINT_VERSION) {
@@ -173,7 +180,11 @@ export function encodeFormat(format: CheckpointFormat): Uint8Array {
   return writer.finish();
 }
 
-/** @throws DecodeError if the bytes are not a known, valid format. */
+/**
+ * Decodes a checkpoint format, which must fill `bytes` exactly.
+ *
+ * @throws DecodeError if the bytes are not a known, valid format.
+ */
 export function decodeFormat(bytes: Uint8Array): CheckpointFormat {
   const reader = new ByteReader(bytes);
   const format = readFormat(reader);

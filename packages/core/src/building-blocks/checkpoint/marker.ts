@@ -8,18 +8,24 @@ import { type CheckpointFormat, checkFormat, readFormat, writeFormat } from './f
  * A node that does not support these parameters reports no root hash, rather than a different hash.
  */
 export interface Marker {
+  /** The format version and the chunking parameters of this checkpoint. */
   readonly format: CheckpointFormat;
 }
 
 const FORMAT_VERSION = 1;
 
+/** Encodes the payload of the log entry at which all replicas capture their state. */
 export function encodeMarker({ format }: Marker): Uint8Array {
   const writer = new ByteWriter(24).u8(FORMAT_VERSION);
   writeFormat(writer, checkFormat(format));
   return writer.finish();
 }
 
-/** @throws DecodeError if the bytes are not the payload of a checkpoint marker entry, or name an unknown format. */
+/**
+ * Decodes the payload of the log entry at which all replicas capture their state.
+ *
+ * @throws DecodeError if the bytes are not the payload of a checkpoint marker entry, or name an unknown format.
+ */
 export function decodeMarker(bytes: Uint8Array): Marker {
   const reader = new ByteReader(bytes);
   const layout = reader.u8();

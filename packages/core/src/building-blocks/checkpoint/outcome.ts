@@ -20,6 +20,7 @@ export type CheckpointOutcome =
 const FORMAT_VERSION = 1;
 const VERDICTS = ['agreed', 'disputed', 'abandoned'] as const;
 
+/** Encodes the payload of the log entry that records whether a checkpoint was agreed. */
 export function encodeOutcome(outcome: CheckpointOutcome): Uint8Array {
   const writer = new ByteWriter(48)
     .u8(FORMAT_VERSION)
@@ -29,7 +30,11 @@ export function encodeOutcome(outcome: CheckpointOutcome): Uint8Array {
   return writer.finish();
 }
 
-/** @throws DecodeError if the bytes are not an outcome. */
+/**
+ * Decodes the payload of the log entry that records whether a checkpoint was agreed.
+ *
+ * @throws DecodeError if the bytes are not an outcome.
+ */
 export function decodeOutcome(bytes: Uint8Array): CheckpointOutcome {
   const reader = new ByteReader(bytes);
   const layout = reader.u8();

@@ -14,14 +14,19 @@ export const MAX_SECTIONS = 64;
 
 /** The metadata of a checkpoint. */
 export interface CheckpointHeader {
+  /** The format version and the chunking parameters of this checkpoint. */
   readonly format: CheckpointFormat;
+  /** The cluster that took the checkpoint. */
   readonly cluster: ClusterId;
+  /** The group whose state the checkpoint holds. */
   readonly group: GroupId;
   /** The checkpoint marker entry, at which the state snapshot was taken. */
   readonly anchor: Cursor;
   /** Group time at the checkpoint marker entry (`anchor`), in milliseconds. */
   readonly time: number;
+  /** Identifies the state machine that can read the items. */
   readonly machine: {
+    /** The {@link StateMachine.signature} of the machine. */
     readonly signature: string;
     /** The state machine version that is active at the checkpoint marker entry (`anchor`). It determines how the items are encoded. */
     readonly version: number;
@@ -68,7 +73,11 @@ export function encodeRoot(root: CheckpointRoot): Uint8Array {
   return bytes;
 }
 
-/** @throws DecodeError if the bytes are not a root in a known format. */
+/**
+ * Decodes the root chunk of a checkpoint, which has its header and lists its sections.
+ *
+ * @throws DecodeError if the bytes are not a root in a known format.
+ */
 export function decodeRoot(bytes: Uint8Array): CheckpointRoot {
   if (bytes.length > MAX_ROOT_BYTES) throw new DecodeError(`a root of ${bytes.length} bytes`, 0);
   const reader = new ByteReader(bytes);

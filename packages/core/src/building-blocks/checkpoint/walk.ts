@@ -16,7 +16,11 @@ import type { Tree } from './tree-builder.ts';
  */
 export type WalkStep =
   | { readonly get: readonly ChunkName[] }
-  | { readonly items: readonly SnapshotItem[]; cursor?(): ItemCursor };
+  | {
+      readonly items: readonly SnapshotItem[];
+      /** Returns a cursor that reads the same items in place. */
+      cursor?(): ItemCursor;
+    };
 
 /**
  * A walk in progress. After a `get`, resume it with the bytes of each chunk in order, using null for a missing chunk. After `items`,

@@ -26,6 +26,7 @@ export interface SessionCaptureOptions {
  * it first changes afterwards, and keys are sorted one shard at a time as items are requested.
  */
 export class SessionCapture implements ItemSource {
+  /** The copy-on-write generation of the table that this snapshot captures. */
   readonly era: number;
   readonly length: number;
   readonly #deps: SessionCaptureOptions;

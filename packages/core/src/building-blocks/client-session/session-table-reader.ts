@@ -11,7 +11,11 @@ export class SessionTableReader {
   #head: SessionTableHead | null = null;
   readonly #sessions = new Map<number, OpenSession>();
 
-  /** @throws DecodeError if the items do not come from a snapshot of a session table. The reader is unusable afterwards. */
+  /**
+   * Reads the next items of the snapshot, which must arrive in order.
+   *
+   * @throws DecodeError if the items do not come from a snapshot of a session table. The reader is unusable afterwards.
+   */
   add(items: readonly SnapshotItem[]): void {
     for (const item of items) {
       if (this.#head === null) this.#head = readHead(item);

@@ -82,6 +82,7 @@ export class SessionTable {
     for (const session of sessions) this.#add(session);
   }
 
+  /** The number of open client sessions. */
   get size(): number {
     return this.#sessions.size;
   }

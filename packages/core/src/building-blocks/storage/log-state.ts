@@ -69,6 +69,7 @@ export class LogState extends LogIndex<Entry> {
     this.hardState = hardState;
   }
 
+  /** Returns a copy that later changes to this state do not affect. */
   clone(): LogState {
     const copy = new LogState().take(this);
     copy.hardState = this.hardState;

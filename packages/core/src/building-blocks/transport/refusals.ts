@@ -17,6 +17,7 @@ export class BondRefused extends SmaltiError {
   }
 
   override readonly name = 'BondRefused';
+  /** Identifies why the bond was refused. */
   declare readonly code: Refusal['code'];
   /** True if the refusal is harmless: see {@link RefusalOptions}. */
   readonly quiet: boolean;

@@ -32,6 +32,7 @@ export interface ByteRange {
  * Set `details.isCold` to true if `get` fails because the object is in cold storage.
  */
 export interface CheckpointArchive {
+  /** Names the plugin, its version, and the version of the contract that it implements. */
   readonly descriptor: PluginDescriptor;
   /** The name of the archive in messages and in the status, such as `s3://bucket/prefix`. */
   readonly location: string;

@@ -20,6 +20,7 @@ export interface ChunkArchive {
 
 /** The chunks that an archive had when it was opened. */
 export interface ArchivedChunks {
+  /** Returns true if the archive holds this chunk. */
   has(name: ChunkName): boolean;
   /** Groups archived chunks into reads of at most `maxBytes`, in storage order. A larger chunk is read alone. */
   plan(names: Iterable<ChunkName>, maxBytes: number): readonly ChunkRead[];

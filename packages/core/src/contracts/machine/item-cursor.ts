@@ -8,11 +8,17 @@ import type { SnapshotItem } from './state-machine.ts';
  * `buffer` must add their `byteOffset`.
  */
 export interface ItemCursor {
+  /** The array that contains the current item's key. */
   readonly keyBytes: Uint8Array;
+  /** The offset in `keyBytes` at which the key starts. */
   readonly keyFrom: number;
+  /** The offset in `keyBytes` just after the key. */
   readonly keyTo: number;
+  /** The array that contains the current item's value. */
   readonly valueBytes: Uint8Array;
+  /** The offset in `valueBytes` at which the value starts. */
   readonly valueFrom: number;
+  /** The offset in `valueBytes` just after the value. */
   readonly valueTo: number;
   /** Moves to the next item, which is the first one at the first call. Returns false if there is none. */
   next(): boolean;

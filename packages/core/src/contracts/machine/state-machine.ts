@@ -63,6 +63,7 @@ export interface ApplyContext {
  * ```
  */
 export interface StateMachine<Command, Query, Result> {
+  /** Names the plugin, its version, and the version of the contract that it implements. */
   readonly descriptor: PluginDescriptor;
   /**
    * Identifies the state machine and the meaning of its commands, e.g. `example.com/counter/1`. It is part of the GroupId, so nodes with
@@ -86,6 +87,7 @@ export interface StateMachine<Command, Query, Result> {
    * made by the codec, except for primitives and frozen objects of primitives.
    */
   readonly freshResults?: boolean;
+  /** Encodes queries, so that clients can send them to a node. */
   readonly queries: Codec<Query>;
 
   /**

@@ -9,6 +9,7 @@ export type StoreCallback<T = void> = (error: SmaltiError | null, value: T) => v
 
 /** Raft's persistent state apart from the log (Raft figure 2), plus the commit index and a recovery flag. */
 export interface HardState {
+  /** The highest term that this node has seen: Raft's `currentTerm`. */
   readonly term: Term;
   /** The member that this node voted for in `term`, or null. */
   readonly vote: MemberKey | null;
@@ -45,7 +46,9 @@ export interface LogWrite {
 
 /** Where a run of entries of one term begins. */
 export interface TermStart {
+  /** The index at which this term's entries start in the log. */
   readonly first: Index;
+  /** The term of the entries from `first` on. */
   readonly term: Term;
 }
 
@@ -80,6 +83,7 @@ export interface LogExtent<Brought> {
  * - `STORAGE_CLOSED` is reported after `close`.
  */
 export interface GroupLog extends LogExtent<Entry> {
+  /** The group whose entries this log holds. */
   readonly group: GroupId;
   /** The last submitted hard state, or the recovered one if none was submitted. */
   readonly hardState: HardState;
@@ -126,7 +130,9 @@ export interface GroupLog extends LogExtent<Entry> {
 
 /** The owner of a store. The identity is created with the store and never changes. */
 export interface StoreIdentity {
+  /** The id of the node that owns the store. */
   readonly node: PeerId;
+  /** The random id of the node's data, which changes only if that data is lost. */
   readonly incarnation: Incarnation;
 }
 
@@ -157,7 +163,9 @@ export interface NodeRecord {
  * `STORAGE_LOCKED`, `STORAGE_VERSION` or `STORAGE_CORRUPT` if it is unusable.
  */
 export interface LogStore {
+  /** Names the plugin, its version, and the version of the contract that it implements. */
   readonly descriptor: PluginDescriptor;
+  /** The node and the incarnation that own the stored data. */
   readonly identity: StoreIdentity;
   /** Groups that have a log here. */
   readonly groups: readonly GroupId[];

@@ -8,7 +8,9 @@ export type ChunkName = string & { readonly __brand: 'PartName' };
 
 /** Describes a complete checkpoint by its log position and the name of its root. */
 export interface Manifest {
+  /** The log position at which the state was captured. */
   readonly anchor: Cursor;
+  /** The hash of the root chunk, which identifies the whole state. */
   readonly root: ChunkName;
   /** The format version of the chunks, taken from the checkpoint marker entry. */
   readonly format: number;
@@ -38,6 +40,7 @@ export interface SnapshotLease {
  * The synchronous methods never throw.
  */
 export interface SnapshotStore {
+  /** Names the plugin, its version, and the version of the contract that it implements. */
   readonly descriptor: PluginDescriptor;
   /**
    * True if committed checkpoints survive a crash of the process or the host. A durable log is compacted only if its checkpoints are

@@ -16,6 +16,7 @@ export interface LogView {
   readonly last: Cursor;
   /** The inclusive range of entries that can be read now, or null if there are none. */
   readonly available: { readonly first: Index; readonly last: Index } | null;
+  /** Returns the term of the entry at `index`, or undefined if the index is outside the log. */
   termAt(index: Index): Term | undefined;
   /** Reads entries like `GroupLog.read`. The returned frames can be sent to peers unchanged. */
   read(first: Index, last: Index, maxBytes: number, done: StoreCallback<readonly Entry[]>): void;

@@ -16,9 +16,13 @@ export interface Anchor {
  * it is renewed. When the owner ends, its leases are left to expire, so that the next session finds the chunks that were already fetched.
  */
 export interface SnapshotView {
+  /** Returns the complete checkpoints on this node, like {@link SnapshotStore.manifests}. */
   manifests(): readonly Manifest[];
+  /** Returns true if this node stores the chunk. */
   has(name: ChunkName): boolean;
+  /** Reads a chunk, like {@link SnapshotStore.get}. The result is null if the chunk is missing. */
   get(name: ChunkName, done: StoreCallback<Uint8Array | null>): void;
+  /** Protects chunks from garbage collection until `untilMs`, like {@link SnapshotStore.lease}. */
   lease(root: ChunkName | null, untilMs: number): SnapshotLease;
 }
 

@@ -38,6 +38,7 @@ export interface BondCredentials {
   groups(): readonly GroupId[];
   /** Returns the accepted keys, the preferred one first. There are at most 8, and each is at least 16 bytes long. */
   keys(): readonly Uint8Array[];
+  /** Returns the identity that this node presents in a handshake. */
   local(): PeerIdentity;
 }
 
@@ -149,7 +150,13 @@ export interface TransportGroup {
    *
    * @param options set `mayBeAbsent` if the node comes and goes, so that failing to reach it logs no warning.
    */
-  dial(address: string, options?: { readonly mayBeAbsent?: boolean }): void;
+  dial(
+    address: string,
+    options?: {
+      /** If true, a failure to reach the address logs no warning. Default false. */
+      readonly mayBeAbsent?: boolean;
+    },
+  ): void;
   /** Stops dialling `address`. An existing bond stays open. */
   undial(address: string): void;
   /**
@@ -167,6 +174,7 @@ export interface TransportGroup {
  * that such a peer can consume.
  */
 export interface Transport {
+  /** Names the plugin, its version, and the version of the contract that it implements. */
   readonly descriptor: PluginDescriptor;
   /** The address at which peers can dial this node. It is empty if the node does not listen or does not know it yet, and may change. */
   readonly address: string;

@@ -33,6 +33,7 @@ export interface SwitchboardDeps {
 export class Switchboard {
   /** The dependencies that were passed to the constructor. */
   readonly parts: SwitchboardDeps;
+  /** Reports the connections and bonds that were refused. */
   readonly refusals: RefusalReporter;
   readonly #groups = new Set<AttachedGroup>();
   readonly #sessions = new Set<LinkSession>();
