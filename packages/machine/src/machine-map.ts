@@ -11,7 +11,12 @@ export type Immutable<V> = V extends Date | Uint8Array
     ? { readonly [K in keyof V]: Immutable<V[K]> }
     : V;
 
-/** Selects the entries of a map to iterate over. Keys are ordered by their UTF-8 bytes. */
+/**
+ * Selects the entries of a map to iterate over. Keys are ordered by their UTF-8 bytes.
+ *
+ * `keys`, `values` and `entries` ignore any other option, and the node warns of that once. For `to` and `limit`, use
+ * {@link ReadonlyMachineMap.scan}.
+ */
 export interface KeyRange {
   /** Selects only the keys that start with this text. */
   readonly prefix?: string;
@@ -29,19 +34,24 @@ export interface ScanRange {
   readonly from?: string | undefined;
   /** Stops before this key, which need not exist. With `reverse`, it is the lower bound. */
   readonly to?: string | undefined;
-  /** Iterates in descending order. */
+  /** Iterates in descending order, so `from` is the upper bound. */
   readonly reverse?: boolean | undefined;
   /** Stops after this many entries: an integer from 0. */
   readonly limit?: number | undefined;
 }
 
-/** A sorted map in the state of a machine, as a query sees it. The map and its iterators are valid only until the handler returns. */
+/**
+ * A sorted map in the state of a machine, as a query sees it. The map and its iterators are valid only until the handler returns.
+ *
+ * Keys are sorted by their UTF-8 bytes. Values, inputs and results are *plain data*: plain objects, arrays, strings, numbers, bigints,
+ * booleans, `null`, `undefined`, `Date` and `Uint8Array`. Values can be nested 64 levels deep, and inputs 32.
+ */
 export interface ReadonlyMachineMap<V> extends Iterable<[key: string, value: Immutable<V>]> {
   /** The number of keys in the map. */
   readonly size: number;
   /** Returns true if the key exists. */
   has(key: string): boolean;
-  /** Returns a new copy of the value. */
+  /** Returns a new copy of the value, or undefined if the key does not exist. The objects in the copy have sorted keys. */
   get(key: string): Immutable<V> | undefined;
   /** Iterates lazily over the keys, in the order of their UTF-8 bytes. */
   keys(range?: KeyRange): IterableIterator<string>;

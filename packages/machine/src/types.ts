@@ -24,7 +24,7 @@ export type ReadableState<State> = {
 
 /** The context of a command. It is the same on every replica, and on every replay. */
 export interface CommandContext {
-  /** The group time in milliseconds since 1970. Use it instead of `Date.now()`. */
+  /** The group time in milliseconds since 1970. Several commands can share it. Use it instead of `Date.now()`. */
   readonly time: number;
   /** The log position of the command. Its `index` is unique, so it can serve as an id. */
   readonly at: Cursor;
@@ -73,6 +73,8 @@ export type CommandDeclaration<State> =
       /**
        * Validates the input before it is logged: in the caller, and in the node that receives a client's call. The handler receives the
        * schema's output, transformed once. The schema may run several times for one call, so it must have no side effects.
+       *
+       * A replay never runs the schema, so you may change it at any time.
        */
       readonly schema?: InputSchema;
       /** Set this to false if the command never enlarges the state. It is then accepted while memory is full. Default: true. */
@@ -93,11 +95,30 @@ export type QueryDeclaration<State> =
 export interface MachineDeclaration<State, Commands, Queries> {
   /** Identifies the machine, such as `example.com/bank`. It is part of the group id, so it can never change. */
   readonly name: string;
-  /** The newest machine version that this code supports. Raise it whenever you add or change a command. Default: 1. */
+  /**
+   * The newest machine version that this code supports. Raise it whenever you add or change a command. Default: 1.
+   *
+   * Declare a new command under its version, as `run: { 2: handler }`. A call of it waits for that version to become active, up to ten
+   * seconds on a member and two on a client, and is then rejected.
+   *
+   * A plain function counts as version 1. A leader that lacks such a command refuses the call with `ENCODING`, and if the leader has it,
+   * the members that lack it stop applying entries.
+   */
   readonly version?: number;
-  /** The oldest machine version that this code supports. Default: 1. */
+  /**
+   * The oldest machine version that this code supports. Default: 1.
+   *
+   * Once no log, checkpoint or backup needs a version, raise this number and delete the handlers that were replaced. A new group of
+   * several members also starts at this version, and switches moments later.
+   */
   readonly oldestVersion?: number;
-  /** The maps of the state. Each starts empty. */
+  /**
+   * The maps of the state. Each starts empty.
+   *
+   * A checkpoint stores keys under the name of their map. To rename or remove a map, keep it declared, copy and clear it in a new
+   * command, and drop its name once no handler uses it. A node warns when it loads a checkpoint with keys of an undeclared map, and
+   * keeps those keys.
+   */
   readonly state: State;
   /** Handlers that change the state. They must be synchronous and deterministic. */
   readonly commands: Commands & Readonly<Record<string, CommandDeclaration<State>>> & Checked<Commands>;

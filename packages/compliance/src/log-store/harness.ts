@@ -11,6 +11,9 @@ import type { StoreFiles } from '../suite/refusal.ts';
  * - `lock`: opening the store a second time is refused;
  * - `foreign`: opening the store as another node is refused;
  * - `files`: the harness can read and damage the files of a store that is not open.
+ *
+ * Cases that need an undeclared ability are reported as skipped. A store with `durable: true` must support at least `reopen` and
+ * `crash`. With `files`, the case `refusal` flips bits, to check that a store that refuses to open changes no file.
  */
 export type LogStoreAbility = 'reopen' | 'crash' | 'full' | 'failure' | 'lock' | 'foreign' | 'files';
 

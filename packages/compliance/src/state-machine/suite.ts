@@ -33,6 +33,8 @@ export interface StateMachineSuiteOptions {
  *
  * For a service from `defineService`, one replica runs each handler, and all others apply its writes.
  *
+ * The case `poison` bypasses the schemas of a defined machine, so it passes only if the handlers check their input themselves.
+ *
  * @example
  * ```ts
  * import { registerCases, stateMachineSuite } from '@smalti/compliance';

@@ -16,6 +16,9 @@ const copyFreeCodecs = new WeakSet<object>();
 /**
  * Returns `codec`, and records that nothing ever changes the bytes that its `encode` returns or its `decode` receives. The runtime then
  * saves the copies.
+ *
+ * The copies take about a quarter of the CPU time of a trivial machine with commands of 128 bytes. Without them, **a change to those
+ * bytes corrupts the log.** This function marks the codec itself, so pass a copy of a shared one: `withoutCopies({ ...bytesCodec })`.
  */
 export function withoutCopies<T>(codec: Codec<T>): Codec<T> {
   copyFreeCodecs.add(codec);

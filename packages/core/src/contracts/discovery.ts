@@ -20,6 +20,8 @@ export interface Discovery {
    * Rejects, and never throws synchronously, if the source cannot be queried. The node then keeps its previous addresses, and does not
    * bootstrap. Lookups may overlap.
    *
+   * After a result of the wrong shape, the node logs a warning, and keeps its previous addresses.
+   *
    * @param signal is aborted when the lookup times out or the node closes. The lookup must then reject, and release its resources.
    */
   lookup(signal: AbortSignal): Promise<readonly string[]>;

@@ -5,6 +5,11 @@ import type { PluginDescriptor } from './descriptor.ts';
  *
  * Each list holds patterns. A pattern is a whole name, or a prefix followed by `*`. Locks, job queues and rate limiters each have their own
  * namespace, whereas collections and topics share one.
+ *
+ * A node checks every name of a call, including the steps and conditions of a transaction. A call that is not granted fails with
+ * `DENIED`. So does a read that is not paged and would take more work than a command may.
+ *
+ * A schedule `NAME` needs both `put` and `work` on the queue `schedule:NAME`.
  */
 export interface TicketGrants {
   /** The collections and keys that the holder may read, watch and mirror, and the topics to which it may subscribe. */
@@ -14,13 +19,36 @@ export interface TicketGrants {
    * writes return data.
    */
   readonly write?: readonly string[];
-  /** The locks and elections in which the holder may take part. */
+  /**
+   * The locks and elections in which the holder may take part.
+   *
+   * Their holders must trust each other, because each chooses the number of permits.
+   */
   readonly lock?: readonly string[];
-  /** The job queues to which the holder may add jobs. */
+  /**
+   * The job queues to which the holder may add jobs.
+   *
+   * The holder may also read the queue's counters, and the status and the result of the jobs whose ids it knows. An id has 32 random
+   * bits beside its time, and a node lets a subject look up only 500 unknown ids or deduplication keys a second. So one subject needs
+   * about 50 days on one node to find a job whose time it knows. If anybody can create subjects, keep `keepResultMs` short, or give each
+   * user a queue of their own.
+   *
+   * A `dedupKey` is no secret: a holder that guesses one learns the id of its job, and can replace that job's value and deadline with
+   * `debounceMs`.
+   */
   readonly put?: readonly string[];
-  /** The job queues whose jobs the holder may take, finish and inspect. */
+  /**
+   * The job queues whose jobs the holder may take, finish and inspect.
+   *
+   * Like `put`, it allows reading the queue's counters, and a job's status and result.
+   */
   readonly work?: readonly string[];
-  /** The batches of jobs that the holder may add to, wait for, read and cancel. Putting a job also needs `put` on its queue. */
+  /**
+   * The batches of jobs that the holder may add to, wait for, read and cancel. Putting a job also needs `put` on its queue.
+   *
+   * The holder may open, read and cancel these batches in whichever queues their jobs are. A worker needs this grant only to read
+   * `job.batch` or `job.after`.
+   */
   readonly batch?: readonly string[];
   /** The rate limiters that the holder may use and reset. The holder chooses their rates, so this grant is for trusted services. */
   readonly limit?: readonly string[];
@@ -28,13 +56,25 @@ export interface TicketGrants {
   readonly join?: readonly string[];
   /** The queries of a service or a defined machine that the holder may send. Nodes up to release 0.5.0 ignore this grant and the next. */
   readonly query?: readonly string[];
-  /** The commands of a service or a defined machine that the holder may send. No grant allows an internal command or an action. */
+  /**
+   * The commands of a service or a defined machine that the holder may send. No grant allows an internal command or an action.
+   *
+   * For example, `{ command: ['hold', 'confirm'], query: ['seat*'] }` allows two commands, and the queries whose names start with
+   * `seat`. The calls of a hand-written machine have no names, so they need `commands` or `queries`.
+   *
+   * If a service's handler throws, the holder gets `REJECTED` with the reason `exception`, but not the exception's text, which the node
+   * logs. The messages of `reject` and of a schema's issues do reach the holder.
+   */
   readonly command?: readonly string[];
   /** Allows all queries of a custom state machine. */
   readonly queries?: boolean;
   /** Allows all commands of a custom state machine. */
   readonly commands?: boolean;
-  /** Allows every call of a client, including scripts and operations that name no key. It does not include `join`. */
+  /**
+   * Allows every call of a client, including scripts and operations that name no key. It does not include `join`.
+   *
+   * Calls such as `queues()` and `schedules()` need it, and so do the topics of keyspace notifications.
+   */
   readonly all?: boolean;
 }
 
@@ -61,6 +101,8 @@ export interface TicketValidator {
    * Rejects with a `SmaltiError` of code `DENIED` if the ticket is invalid. The holder receives the error's message, which must not contain
    * the ticket.
    * Any other rejection means that the ticket could not be checked, and the client tries again.
+   *
+   * A result of the wrong shape denies the ticket.
    *
    * @param ticket comes from an unauthenticated peer, and has at most 8,192 characters.
    * @param now the node's wall clock, in milliseconds since the Unix epoch.

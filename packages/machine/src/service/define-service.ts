@@ -15,11 +15,13 @@ import type { CallerOptions, ServiceDeclaration, ServiceDefinition } from './typ
  *
  * A call that exceeds its time limit twice fails. For the next 10 seconds, that caller's calls of the handler fail without a run. Calls
  * without a caller count as one caller's if their input is equal. Any other endless call delays all calls by about ten time limits.
- * A live query waits for the end of those 10 seconds instead of failing.
+ * A live query waits for the end of those 10 seconds instead of failing. With paging, a call that the disk slows gets three more runs,
+ * each with a warmer cache. A terminated handler runs no `finally` block.
  * After handlers have blocked a node for about a third of the limit or more, that node starts none for three times as long.
  *
  * On Node.js, `process.exit()` throws in a command or a query, and the rejection of a promise that one creates is only logged. Smalti cannot
- * contain an exhausted heap, an `exit` that was imported by name, or an exception in a timer. Such a command is dropped after two lost
+ * contain an exhausted heap, an `exit` that was imported by name, an exception in a timer, or a loop after an `await`.
+ * So every uncommitted command fails with `OVERTAKEN`, and a node logs its name, after two lost
  * leaders, or three if its client reaches no node during the first election. A client resends a query until its timeout, and a live query
  * until it is closed. A client of release 0.5.0 also resends a command until its timeout.
  * Rejections are caught for the first 50,000 promises of a call.

@@ -13,12 +13,19 @@ import type {
 
 /** A query of a service receives this context. */
 export interface QueryContext {
-  /** Identifies the holder of the ticket, as the JSON text `["issuer","subject"]`. Null means unknown, never privileged. */
+  /**
+   * Identifies the holder of the ticket, as the JSON text `["issuer","subject"]`. Null means unknown, never privileged.
+   *
+   * The node sets it, whatever the client sends. The issuer is `""` if the ticket has none. Compare and store the whole text, because
+   * two issuers may use the same subject. A member may pass any text as {@link CallerOptions.caller}.
+   */
   readonly caller: string | null;
   /**
    * Fails the call and undoes its writes, even if the handler catches the exception. The caller gets `REJECTED`, with this `cause.reason`.
    * These reasons are reserved, and fail the call like an exception: `exception`, `time-limit`, `too-large`, `out-of-memory`,
    * `unknown-command`, `unknown-query` and `not-run`. The reason `invalid-input` counts as a refusal by a schema.
+   *
+   * The reason and the message are each cut after 1,000 characters.
    */
   reject(reason: string, message?: string): never;
 }
@@ -34,6 +41,11 @@ export interface ServiceContext extends QueryContext, CommandContext {
    *
    * Group time follows the clocks of the voters, even if they jump ahead. Tasks can overtake each other, and a task waits for as long as
    * the leader's code lacks its name.
+   *
+   * A scheduled command also waits while memory is too full for it, and fails once five leaders have stopped during its attempts. On a
+   * test's virtual time, a chain of tasks with a delay of 0 pauses for up to a second after every 100, and logs a warning once.
+   *
+   * TypeScript checks neither the name nor the input. The task stores the original input, not the schema's output.
    *
    * @param key at most 1,024 bytes.
    * @param delayMs a negative delay counts as 0.
@@ -67,13 +79,22 @@ interface ActionOptions {
 
 /** A task is a scheduled command or action that has not succeeded yet. */
 export interface ScheduledTask {
+  /** The key that was passed to `schedule`. */
   readonly key: string;
+  /** The id that all attempts of the task share. */
   readonly id: string;
+  /** The name of the command or action. */
   readonly name: string;
+  /** The input that was passed to `schedule`. */
   readonly input: unknown;
+  /**
+   * A failed task stays until it is retried, replaced or cancelled. The leader warns of the failure, with the task's key in the field
+   * `task`, at most ten times a minute for each name.
+   */
   readonly state: 'pending' | 'failed';
   /** The group time before which the task does not run. */
   readonly dueAt: number;
+  /** The number of attempts so far. */
   readonly attempts: number;
   /** The reason and the message of the last failure. */
   readonly error: string | null;
@@ -150,6 +171,17 @@ export interface ServiceDeclaration<State, Commands, Queries, CommandSchemas, Qu
   /**
    * A group that `defineMachine` created must set this to its next `version`, and keep that value. Every replica runs the handlers until
    * that version is active. Default: 1.
+   *
+   * [Switch an existing group](docs/toolkit/changing-services.md#switch-an-existing-group) has the steps. These rules apply afterwards:
+   *
+   * - The [limits](docs/reference/services.md#limits) replace `grows` and `clientQueryTimeoutMs`, for queries as soon as their node runs
+   *   the service.
+   * - `reject` cannot use the reserved reasons, such as `too-large`.
+   * - A node that runs the service refuses `feed`, `feedMany` and `executeMany`, and reports invalid input as `REJECTED`.
+   * - A client of 0.5.0 or older sends only its schema's output. If the schema changes or refuses that output, the call fails with
+   *   `invalid-input`. Nodes warn of such calls before the switch: upgrade those clients first.
+   * - `connectService` needs nodes that run the service, so adopt it last.
+   * - `smalti skip` refuses an entry with writes, because later entries were computed from them.
    */
   readonly logWritesSince?: number;
   /** The maps of the state. Each starts empty. */
@@ -162,6 +194,8 @@ export interface ServiceDeclaration<State, Commands, Queries, CommandSchemas, Qu
    * Asynchronous functions with outside effects, which only `schedule` can start. The leader runs a task at least once, and 16 tasks of
    * each action at a time. After a failure it backs off for a second, doubling up to five minutes. The time limit of handlers ends code
    * before the first `await`, but nothing can end a loop after that.
+   *
+   * An action with options is `{ run, maxAttempts, timeoutMs }`. No command may share the name of an action.
    */
   readonly actions?: Readonly<Record<string, ActionHandler | ActionOptions>>;
 }
@@ -172,7 +206,12 @@ export interface CallerOptions {
   readonly caller?: string | null | undefined;
 }
 
-/** `defineService` returns this function, which creates an empty replica. */
+/**
+ * `defineService` returns this function, which creates an empty replica.
+ *
+ * On a composed node, encode calls with {@link command} and {@link query}. Live queries need a member or a client, and the group refuses
+ * `feed`, `feedMany` and `executeMany`. Only a platform with a `watchdog`, such as `nodePlatform()`, can end a loop that reads no map.
+ */
 export interface ServiceDefinition<Commands = unknown, Queries = unknown>
   extends MachineDefinition<Commands, Queries> {
   /** From this machine version on, only the leader runs handlers. */
@@ -210,6 +249,8 @@ export interface ServiceDefinition<Commands = unknown, Queries = unknown>
  * Each function yields the linearizable result of a query, and then the newest result whenever that differs. The query runs again only after
  * a write to a key or range that it has read, where `size` reads its whole map, and more than 1,024 reads of one map count as the range
  * around them. The iterator starts at its first `next`, waits through outages, and throws if the query fails.
+ *
+ * A read of a missing key counts as a read. Each result is sent whole.
  */
 export type LiveQueriesOf<Queries, Options> = {
   readonly [Name in keyof Queries]: (

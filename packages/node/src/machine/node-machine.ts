@@ -20,7 +20,8 @@ export interface MachineContext {
   /** The id of the node. */
   readonly id: string;
   /**
-   * An existing directory that only the state machine uses. The node keeps its content across restarts, but backups do not include it. A
+   * The folder `machine-state` in the data directory, which exists, and which only the state machine changes.
+   * The node keeps its content across restarts, but backups do not include it. A
    * node without `data` passes a temporary directory, and removes it when it closes.
    */
   readonly directory: string;
@@ -50,7 +51,14 @@ type EitherMachine<Command, Query, Result> =
   | NodeMachine<Command, Query, Result>
   | StateMachine<Command, Query, Result>;
 
-/** The `machine` option for a hand-written state machine. */
+/**
+ * The `machine` option for a hand-written state machine.
+ *
+ * A node calls the function once, before it locks its directory. `smalti start`, `restore` and `recover` also call it once, to read the
+ * signature, and close the result. So a machine with files needs a {@link MachineOpener}, which only a node opens.
+ *
+ * The node calls the machine's `close` when it closes or fails to start, and waits for it before it unlocks the directory.
+ */
 export type HandWrittenMachine<Command, Query, Result> =
   | (() => EitherMachine<Command, Query, Result>)
   | MachineOpener<EitherMachine<Command, Query, Result>>;

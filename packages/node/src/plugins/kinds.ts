@@ -30,6 +30,7 @@ import type { WsTransportOptions } from '@smalti/transport-ws';
 export interface TransportContext
   extends Platform,
     Pick<WsTransportOptions, 'advertise' | 'namedAt' | 'tls' | 'followTls'> {
+  /** The address at which the transport accepts its peers. */
   readonly listen: string;
 }
 
@@ -46,7 +47,12 @@ export const PLUGIN_KINDS = {
   logStore: factoryKind<PluginFactory<LogStoreContext, LogStore>>('logStore'),
   /** Opens the store of the checkpoints. Default: `openChunks`. */
   checkpointStore: factoryKind<PluginFactory<CheckpointStoreContext, SnapshotStore>>('checkpointStore'),
-  /** Opens the transport between nodes, or is a `memoryHub`. Default: `wsTransport`. */
+  /**
+   * Opens the transport between nodes, or is a `memoryHub`. Default: `wsTransport`.
+   *
+   * All nodes need the same kind. A node with a TLS certificate refuses a transport that has no `renewCertificate` method, which may be
+   * `async`. If that method fails, the node logs a warning, and its client ports use the new certificate.
+   */
   transport: factoryKind<PluginFactory<TransportContext, Transport> | TransportHub>('transport'),
   /** The sync strategies that a lagging node tries, in this order, before the built-in `logReplay` and `snapshotSync`. */
   strategies: { contract: 'state-sync', check: checkStrategies },
@@ -60,7 +66,16 @@ export const PLUGIN_KINDS = {
 
 export type PluginKindName = keyof typeof PLUGIN_KINDS;
 
-/** The `plugins` option. A kind that is left out has its default. */
+/**
+ * The `plugins` option. A kind that is left out has its default.
+ *
+ * A state machine goes in the option `machine`. The field `plugins` of a node's `/status` lists the name and version of each plugin in
+ * use, but `group.status()` lacks that field.
+ *
+ * A node checks what its plugins return. A missing method, a promise in place of a value, or a result of the wrong shape gives an error
+ * that names the method. For a store or a transport, the node then does not start, or stops, with `PLUGIN_MISMATCH`. Each other contract
+ * states its own effect.
+ */
 export type Plugins = {
   readonly [Kind in keyof typeof PLUGIN_KINDS]?: ReturnType<(typeof PLUGIN_KINDS)[Kind]['check']> | undefined;
 };

@@ -35,13 +35,19 @@ export interface CheckpointOwner {
  * Options for checkpoints, which allow log compaction, fast restarts and catch-up by snapshot. They require a `SnapshotStateMachine`.
  *
  * These options do not affect the group id, so members may use different values. A member keeps its whole log if it has no checkpoints, or
- * if its log is
- * on disk and its checkpoints are in memory.
+ * if its log is on disk and its checkpoints are in memory.
+ * In the second case, it also cannot join a group whose log is compacted. The sync strategies must allow compaction too, which
+ * `logReplay()` alone never does. Entries that a node still needs to catch up are kept.
+ *
+ * Checkpoints and installs time out only if they stop making progress. Peers keep an outdated checkpoint for one joining node for at
+ * most the `maxLeaseMs` of `snapshotSync`, by default six hours, so raise that option for slower transfers.
  */
 export interface CheckpointOptions {
   /**
    * The store, opened for the owner that `SmaltiNode.ownerOf` returns. The group closes the store, unless `join` rejects. Closing it
    * twice is harmless.
+   *
+   * A store belongs to one group on one node, and needs its own directory.
    */
   readonly store: SnapshotStore;
   /**
@@ -87,6 +93,8 @@ export interface CheckpointOptions {
    *
    * A conversion to version 2 with the same `maxBytes` is spread over many checkpoints. After any other change, one checkpoint rewrites
    * the whole state, and the writes of a paged group may wait for it.
+   *
+   * Chunks of `DEFAULT_CHECKPOINT_FORMAT` average about 2 KiB. An unpaged node of `openSmalti` uses about 16 KiB.
    */
   readonly format?: CheckpointFormat;
   /**
@@ -97,7 +105,15 @@ export interface CheckpointOptions {
   readonly paging?: PagingOptions;
 }
 
-/** The memory limits of paging. */
+/**
+ * These options limit the memory of a paged node. The *cache* holds recently read chunks. The *overlay* holds the changes that no
+ * checkpoint has yet, and can reach four times its limit while the disk is full. A map's `clear()` needs no memory, whatever it deletes.
+ *
+ * The *chunk index* has no limit, and takes 64 bytes for each stored chunk. For each GB on disk, that is about 4 MB with chunks of 16
+ * KiB, 17 MB with 4 KiB, and 30 MB with 2 KiB.
+ *
+ * The [status](docs/reference/status.md#paging) and the metrics `smalti_paging_*` show the cache, the overlay and the cold reads.
+ */
 export interface PagingOptions {
   /** The limit of the cache of chunks, in bytes. Default 64 MiB. */
   readonly cacheBytes?: number;

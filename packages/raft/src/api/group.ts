@@ -82,7 +82,12 @@ export interface GroupNames {
   readonly validators?: readonly string[];
 }
 
-/** Options for `SmaltiNode.join`. */
+/**
+ * These options describe the group that {@link SmaltiNode.join} starts on a node. Only `keys`, `machine` and `sync` are required. The
+ * group id is derived from them, so all nodes need the same key and the same signatures.
+ *
+ * To create a cluster, give every node the same `peers`. To add a node to a running cluster, give it `join`.
+ */
 export interface JoinOptions<Command, Query, Result> {
   /**
    * Up to 8 group keys of at least 16 bytes each. The first is preferred, and is used at bootstrap. The others are also accepted, which
@@ -110,6 +115,12 @@ export interface JoinOptions<Command, Query, Result> {
   /**
    * The strategies whose signatures the group id is derived from. Default: `sync`. To change `sync` by a rolling restart, set this
    * option on all nodes to the strategies that the group was bootstrapped with.
+   *
+   * For example, `{ sync: [mirror(), logReplay()], namedBy: [logReplay()] }` adds a strategy. Without this option, a node with a changed
+   * list fails with `STORAGE_FOREIGN`.
+   *
+   * A node with a compacted log must keep a strategy that can install checkpoints. No node compacts its log while it knows of a member
+   * that lacks one.
    */
   readonly namedBy?: readonly Pick<AnyStateSync, 'signature'>[];
   /** The signatures of the validators that decide who may join. They are part of the group id. */
@@ -264,12 +275,15 @@ export interface ReadyOptions {
 
 /** The result of a command that is committed, and applied on this node. */
 export interface Executed<Result> {
+  /** The value that the state machine's `apply` returned. */
   readonly result: Result;
+  /** The log position of the command. */
   readonly at: Cursor;
 }
 
 /** The results of an atomic run of commands. */
 export interface ExecutedMany<Result> {
+  /** One result for each command, in their order. */
   readonly results: readonly Result[];
   /** The run occupies the indices `first` to `last`, all in one term. */
   readonly first: Index;
@@ -300,7 +314,9 @@ export type Consistency = 'strong' | 'weak' | MaxAge;
 
 /** The result of a query on the state after the entry `at` was applied. */
 export interface Answer<Result> {
+  /** The value that the state machine's `query` returned. */
   readonly result: Result;
+  /** The last entry that was applied when the query ran. */
   readonly at: Cursor;
   /**
    * An upper bound on the answer's staleness, in milliseconds: the answer reflects every command acknowledged more than `ageMs` ago. The
@@ -364,6 +380,9 @@ export interface GroupHandle<Command, Query, Result> extends AsyncDisposable {
   /**
    * Queries the state machine. `consistency` defaults to `strong`; an invalid value rejects with `BAD_OPTION`.
    *
+   * It resolves with the `result`, the log position `at` that was read, and the staleness bound `ageMs`. A query that is an object is
+   * not copied, so it must not change until it is answered.
+   *
    * @example
    * ```ts
    * import type { GroupHandle } from '@smalti/raft';
@@ -406,10 +425,19 @@ export interface GroupHandle<Command, Query, Result> extends AsyncDisposable {
   hasRoom?(bytes: number | null, timeoutMs?: number): boolean;
 }
 
-/** A Raft group on this node. Joining the same group twice returns the same object. */
+/**
+ * A Raft group on this node. Joining the same group twice returns the same object.
+ *
+ * A group is itself a {@link GroupHandle}: send commands with {@link GroupHandle.execute}, and read with {@link GroupHandle.query}.
+ * [Compose a node](docs/toolkit/embedding.md) has a complete program.
+ *
+ * An idle group costs little. With a thousand idle groups on three nodes, each node used 4 % of a core, and each group 210 KiB of memory
+ * (`pnpm --filter @smalti/benchmarks bench:idle-groups`, on a two-core machine).
+ */
 export interface Group<Command, Query, Result> extends GroupHandle<Command, Query, Result> {
   /** The group id. It is derived from the join options until bootstrap, and comes from the genesis entry afterwards. */
   readonly id: GroupId;
+  /** Waits for conditions, as in `await group.when.online()`, and streams changes of the leader, the role and the log. */
   readonly when: When;
   /** Lists and changes the members. */
   readonly members: Members;
@@ -503,8 +531,11 @@ export interface Group<Command, Query, Result> extends GroupHandle<Command, Quer
 
 /** A node: one log store and one transport, shared by any number of groups. */
 export interface SmaltiNode extends AsyncDisposable {
+  /** The node's name, which its log store records. */
   readonly id: PeerId;
+  /** The random id of the node's data, which changes only if that data is lost. */
   readonly incarnation: Incarnation;
+  /** The random id of this start of the process. */
   readonly boot: BootNonce;
   /**
    * Returns the owner of a group's checkpoints on this node. A snapshot store such as `openChunks` needs it before the group is joined.

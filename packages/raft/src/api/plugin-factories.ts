@@ -12,6 +12,9 @@ export interface StoreContext extends Platform {
   /**
    * The original directory. Only `doctor` and `recover` set it, for which `directory` may be a temporary copy. A store that keeps data
    * elsewhere should then derive that location from this path, open it read-only, and expect that a node may be using it.
+   *
+   * The copy keeps the plugin from changing the original. A store without any files in its directory is opened in place. So is a
+   * checkpoint store for `recover`, except in a dry run.
    */
   readonly copyOf?: string;
 }
@@ -32,10 +35,22 @@ export interface LogStoreContext extends StoreContext {
 /** The argument of `plugins.checkpointStore`. */
 export interface CheckpointStoreContext extends StoreContext {
   /** The node and the group whose checkpoints the store holds. */
-  readonly owner: { readonly node: PeerId; readonly incarnation: Incarnation; readonly group: GroupId };
+  readonly owner: {
+    /** The id of the node that owns the store. */
+    readonly node: PeerId;
+    /** The random id of the node's data, which changes only if that data is lost. */
+    readonly incarnation: Incarnation;
+    /** The group whose state the checkpoints hold. */
+    readonly group: GroupId;
+  };
 }
 
-/** A function or class that creates a plugin. The node calls it once, and closes the result when it stops. */
+/**
+ * A function or class that creates a plugin. The node calls it once, and closes the result when it stops.
+ *
+ * Its one argument holds the platform's ports, such as `clock` and `logger`. A store also gets a {@link StoreContext}, and a transport
+ * gets `listen`. To set a plugin's options, add them: `logStore: (context) => openWal({ ...context, options })`.
+ */
 export type PluginFactory<Context, Plugin> =
   | ((context: Context) => Plugin | Promise<Plugin>)
   | (new (

@@ -30,6 +30,8 @@ export interface ByteRange {
  * A failed call rejects with a `SmaltiError` whose code is `ARCHIVE_FAILED`. Set `retryable` for outages and throttling, but not for wrong
  * credentials or a missing bucket. Messages must not contain secrets. A call whose signal is aborted may reject with any error.
  * Set `details.isCold` to true if `get` fails because the object is in cold storage.
+ *
+ * If a method returns a result of the wrong shape, the request fails with `ARCHIVE_FAILED`, and is not retried.
  */
 export interface CheckpointArchive {
   /** Names the plugin, its version, and the version of the contract that it implements. */

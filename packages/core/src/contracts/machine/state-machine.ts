@@ -30,6 +30,10 @@ export interface ApplyContext {
  * shape, gives an error that names the method. `apply` and `query` must also be deterministic. They may use only the state, their argument and the context: no clock,
  * randomness, environment or unspecified iteration order.
  *
+ * A method or a codec that is declared `async` is refused at the start, with `PLUGIN_MISMATCH`. A later mistake in `query`, `versionFor`,
+ * `grows` or a caller's codec fails that call. {@link Snapshot} lists the effects for snapshots. Any other mistake stops the node from
+ * applying entries, with `MACHINE_FAILED`.
+ *
  * To change the meaning of commands or the encoding of snapshot items in a rolling upgrade:
  * 1. Raise `version` from `n` to `n + 1`. While `context.version` is at most `n`, the new code must produce exactly the same
  *    results and items as the old code. The new behaviour applies only at `n + 1`.
@@ -70,15 +74,27 @@ export interface StateMachine<Command, Query, Result> {
    * different signatures never connect as peers. Do not include options or limits.
    */
   readonly signature: string;
-  /** The newest version of command semantics and item encoding that this code supports: an integer of at least 1. Default: 1. */
+  /**
+   * The newest version of command semantics and item encoding that this code supports: an integer of at least 1. Default: 1.
+   *
+   * Send a new kind of command only when `status().machineVersion.inForce` shows that its version is active, because old code stops its
+   * node on a command that it cannot decode. A node can be rolled back until the activation. Afterwards, a node with old code applies
+   * nothing until it is upgraded.
+   */
   readonly version?: number;
-  /** The oldest supported version. The code must support every version from this one to `version`. Default: 1. */
+  /**
+   * The oldest supported version. The code must support every version from this one to `version`. Default: 1.
+   *
+   * A running group stops needing a version once every node has a checkpoint that was taken after a newer one was activated.
+   */
   readonly oldestVersion?: number;
   /** Encodes commands for the log. Encoding runs on the caller's node, before anything is sent. */
   readonly commands: Codec<Command>;
   /**
    * Encodes the results of `apply` and `query`. If it throws on a result of `apply`, the command still counts as applied, and its caller
    * gets the error `ENCODING`.
+   *
+   * The results of one `executeMany` are encoded after its last command, so its commands must not reuse a result object.
    */
   readonly results: Codec<Result>;
   /**
@@ -112,6 +128,9 @@ export interface StateMachine<Command, Query, Result> {
    * Called before entries that are applied together, for example to begin a database transaction. Until `endBatch`, the runtime calls only
    * the codecs, `apply`, `applyBatch`, `tick`, `timeJumped` and `setCalendarLead`. Batches differ between replicas, so results and the state
    * must not depend on them. An error stops applying on this node.
+   *
+   * A batch can hold the commands of any callers, and a replay has batches too. A read that the machine starts in `apply` runs after the
+   * command.
    */
   beginBatch?(): void;
 
@@ -182,6 +201,12 @@ export interface StateMachine<Command, Query, Result> {
 /**
  * A point-in-time view of a state machine's state. Items are sorted by key as unsigned bytes and encoded canonically: replicas at the
  * same index must produce byte-identical items.
+ *
+ * If a method returns a promise or a result of the wrong shape, the error names that method:
+ *
+ * - For `createSnapshot`, `length`, `items` and `spans`, that checkpoint fails on this node.
+ * - For `emptySnapshot`, `append`, `appendFrom` and `finishAppending`, the start or the catch-up fails.
+ * - For `release`, the node logs the error.
  */
 export interface Snapshot {
   /** The number of items. */
@@ -224,6 +249,9 @@ export interface Snapshot {
    * True if the state has no copy besides a view and the changes since, as with a `PagedStore` alone. The periodic checkpoint that reads
    * the whole state is then replaced by a check of the stored chunks. An incremental checkpoint reads the items of the view's spans from
    * the view, without a call of `items`.
+   *
+   * A machine with its own database keeps that full pass, which does not stop writes. The pass holds one more snapshot, with its
+   * overlay, so SQLite's write-ahead log grows meanwhile.
    */
   readonly isPaged?: boolean;
 }
@@ -283,6 +311,8 @@ export interface SnapshotStateMachine<Command, Query, Result> extends StateMachi
    * True if the state outlasts the process, so that a replay without paging would apply commands twice. A node without paging refuses to
    * start. If the items of such a machine's snapshot throw, or are invalid, its state is rebuilt from a checkpoint. Its initial state
    * is the empty view, because the runtime cannot tell initial items from those that an earlier process has left.
+   *
+   * So write the first items of such a machine with a command. Any other machine keeps the items that it was created with.
    */
   readonly needsPaging?: boolean;
 }

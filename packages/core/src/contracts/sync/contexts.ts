@@ -55,7 +55,11 @@ export interface SyncContext<Machine extends AnyStateMachine, Message> {
   readonly localId: PeerId;
   readonly groupId: GroupId;
   readonly networkId: NetworkId;
-  /** The peers that currently have a bond (an authenticated channel) with this node, ordered by id. */
+  /**
+   * The peers that currently have a bond (an authenticated channel) with this node, ordered by id.
+   *
+   * A session's context omits the peers that are known to lack the strategy.
+   */
   readonly bonds: readonly PeerIdentity[];
   readonly clock: Pick<Clock, 'now'>;
   readonly random: Pick<Random, 'next'>;
@@ -96,6 +100,9 @@ export interface SyncProviderContext<Machine extends AnyStateMachine, Message>
    * Returns the milliseconds that the provider should wait before its next response, or 0. The runtime measures the time that providers
    * take, and limits that time while this node is busy with its clients. Call this only once per response, because other background work
    * can start a new pause.
+   *
+   * `ResponsePacing` of `@smalti/sync-kit` does the waiting, so that a provider follows the node's
+   * [pacing](docs/reference/checkpoints.md#pacing).
    */
   pauseMs?(): number;
   /** Returns the approximate size of the applied entries after `index`, in bytes, or null if it is unknown. */

@@ -17,7 +17,7 @@ export type ProviderPoll = 'pending' | 'again';
  * They must not block: run longer work through `context.start`.
  *
  * A provider has no durable state, and is created again after a restart. If a method throws, the runtime logs the error with the strategy's
- * name and treats the call as not made. Consensus is unaffected.
+ * name and treats the call as not made. The same holds for a promise, or a result of the wrong shape. Consensus is unaffected.
  */
 export interface SyncProvider<Machine extends AnyStateMachine, Message> {
   /**
@@ -31,13 +31,15 @@ export interface SyncProvider<Machine extends AnyStateMachine, Message> {
   /**
    * Handles a decoded message from a connected peer. Called once per message. Return false to pass the message to this node's session,
    * if there is one.
+   *
+   * At most 64 MiB of messages are queued for a strategy, and further ones are dropped.
    */
   receive(message: Message, sender: PeerId, context: SyncProviderContext<Machine, Message>): boolean;
 
   /**
    * Returns the highest index up to which this strategy no longer needs the log, or null to abstain. It must not exceed the commit index.
    * The runtime calls it before each compaction, and never compacts further than any strategy allows. If all abstain, nothing is compacted.
-   * A throw counts as 0.
+   * A result of 0 forbids compaction, and so does a throw.
    */
   safeToPrunePrefix?(context: SyncProviderContext<Machine, Message>): Index | null;
 
@@ -48,6 +50,9 @@ export interface SyncProvider<Machine extends AnyStateMachine, Message> {
    * Called when one of this strategy's own marker entries is applied. The strategy proposes such entries with `feedCommand({ bytes })`.
    * The call happens at the same log position on every node. `snapshot` is the state at that position, or null if the state machine has
    * no snapshots. The runtime releases the snapshot when the strategy's next entry is applied or the group closes.
+   *
+   * Strategies can be added and removed while the group runs. So a provider may miss markers, and a leader that lacks the strategy never
+   * proposes what it feeds.
    */
   marker?(
     bytes: Uint8Array,

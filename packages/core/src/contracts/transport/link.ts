@@ -13,6 +13,9 @@ export interface Link {
    * Queues a frame made of `head` and `body`, which the caller does not modify afterwards. It must not reject a frame, throw, or emit an
    * event synchronously: the switchboard enforces the limits through `queued`. Does nothing after the link has ended.
    *
+   * If it throws for a message, the node stops with `PLUGIN_MISMATCH`. In a handshake or keepalive, the node logs that code and ends the
+   * link.
+   *
    * @param topic marks a frame that supersedes earlier frames with the same topic and lane, which may be dropped if they are still queued.
    *   The frame may be sent after frames that were queued later.
    */
