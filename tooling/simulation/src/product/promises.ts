@@ -21,7 +21,7 @@ export const PROMISES = {
     subject: 'Data',
     text: 'An acknowledged write is on the disks of a majority, and is never lost. A read on any node sees every write that was acknowledged before it began. A write is applied at most once, even if it is resent after a failover. An error reports whether the write may have been applied.',
     conditions:
-      "`peek`, mirrors, reads with the consistency `weak` or `{ maxAgeMs }`, and Redis's `READONLY` may return stale data. [Lease reads](machines.md#lease-reads), which are off by default, need clocks that run at the same rate. `openSmalti` and `connectSmalti` resend safely by themselves. Redis and HTTP clients need a [client session](words.md#client-session) to resend a write whose [outcome](errors.md) is unknown.",
+      "`peek`, mirrors, reads with the consistency `weak` or `{ maxAgeMs }`, and Redis's `READONLY` may return stale data. [Lease reads](../api/group.md#interface-leaseoptions), which are off by default, need clocks that run at the same rate. `openSmalti` and `connectSmalti` resend safely by themselves. Redis and HTTP clients need a [client session](words.md#client-session) to resend a write whose [outcome](errors.md) is unknown.",
   },
   'calls-keep-order': {
     subject: 'Data',
