@@ -21,8 +21,9 @@ import type { CallerOptions, ServiceDeclaration, ServiceDefinition } from './typ
  *
  * On Node.js, `process.exit()` throws in a command or a query, and the rejection of a promise that one creates is only logged. Smalti cannot
  * contain an exhausted heap, an `exit` that was imported by name, an exception in a timer, or a loop after an `await`.
- * So every uncommitted command fails with `OVERTAKEN`, and a node logs its name, after two lost
- * leaders, or three if its client reaches no node during the first election. A client resends a query until its timeout, and a live query
+ * To stop such a command from ending node after node, every uncommitted command fails with `OVERTAKEN` after two lost leaders, and a
+ * node logs its name. It takes three if its client reaches no node during the first election.
+ * A client resends a query until its timeout, and a live query
  * until it is closed. A client of release 0.5.0 also resends a command until its timeout.
  * Rejections are caught for the first 50,000 promises of a call.
  *
