@@ -20,6 +20,7 @@ export interface JoinedGroup {
 
 /** The options of a program's servers, and their logger. */
 export interface LoggedServers extends ServerOptions {
+  /** Receives the log of the servers. By default, warnings and errors go to stderr. */
   readonly logger?: LoggerLike;
 }
 

@@ -3,7 +3,7 @@
  * options of `openSmalti` and the reference pages are derived from these rows. After a change, run `pnpm generate`.
  */
 import { MAX_PAYLOAD_BYTES } from '@smalti/core/internal';
-import type { PagingOptions } from '@smalti/raft';
+import type { CheckpointOptions, Limits, PagingOptions, Timing } from '@smalti/raft';
 import { PLUGIN_CHECKS, type Plugins } from '../plugins/kinds.ts';
 import * as checks from './checks.ts';
 import { checkMachineSetting } from './machine-setting.ts';
@@ -69,8 +69,28 @@ const addressListType = {
   combine: checks.joinLists,
 };
 
-function sectionType<Fields extends Record<string, checks.Check<number>>>(name: string, fields: Fields) {
-  const check = checks.object as checks.Check<{ [Field in keyof Fields]?: number }>;
+/** A node accepts these options in `checkpoints`, beside those of its group. */
+export interface PacingOptions {
+  /**
+   * The percentage of a busy node's time that goes to checkpoints and to serving lagging members. This background work also uses any
+   * idle time. From 1 to 100. Default 25.
+   */
+  readonly backgroundPercent?: number;
+}
+
+/** A section takes its fields from these types, so that editors and the API reference show their doc comments. */
+interface SectionFields {
+  timing: Timing;
+  limits: Limits & ServerLimits;
+  checkpoints: CheckpointOptions & PacingOptions;
+  paging: PagingOptions;
+}
+
+function sectionType<Name extends keyof SectionFields, Field extends keyof SectionFields[Name]>(
+  name: Name,
+  fields: Record<Field, checks.Check<number>>,
+) {
+  const check = checks.object as checks.Check<Partial<Pick<SectionFields[Name], Field>>>;
   return { check, fields, ts: `Section<'${name}'>` };
 }
 
@@ -639,7 +659,12 @@ export type SettingValues = {
 
 /** A section of settings, such as `timing`, in the form that a program passes. Sizes and durations may be strings with a unit. */
 export type Section<Key extends SettingKey> = {
-  readonly [Field in keyof Parsed<Key>]?: number | string | undefined;
+  // The released type of `paging` accepts a field that is null, which counts as not given.
+  readonly [Field in keyof NonNullable<Parsed<Key>>]?:
+    | number
+    | string
+    | undefined
+    | (Key extends 'paging' ? null : never);
 };
 
 export const SETTING_ROWS = Object.entries(SETTINGS) as readonly (readonly [SettingKey, Setting])[];

@@ -3,16 +3,11 @@ import type { AutopilotOptions, CheckpointOptions, Limits, Timing } from '@smalt
 import type { MachineFactory, MachineOpener } from '../machine/node-machine.ts';
 import type { Plugins } from '../plugins/kinds.ts';
 import type { LogLevel } from './checks.ts';
-import type { ServerLimits, SettingsOrigin, SettingValues } from './schema.ts';
+import type { PacingOptions, ServerLimits, SettingsOrigin, SettingValues } from './schema.ts';
 
 /** When checkpoints are taken, and how fast they are written. */
-export type CheckpointSettings = Omit<CheckpointOptions, 'store' | 'format' | 'saver' | 'paging'> & {
-  /**
-   * The percentage of a busy node's time that goes to checkpoints and to serving lagging members. This background work also uses any
-   * idle time. From 1 to 100. Default 25.
-   */
-  readonly backgroundPercent?: number;
-};
+export type CheckpointSettings = Omit<CheckpointOptions, 'store' | 'format' | 'saver' | 'paging'> &
+  PacingOptions;
 
 /** The TLS files, which are reloaded when they change. */
 export interface TlsFiles {
