@@ -47,8 +47,8 @@ const ADDRESS_PATTERN = /^(?:(ws|http)(s?):\/\/)?([^\s/?#@]+)(\/[^\s?#]*)?$/;
 
 /**
  * Connects to a cluster that runs a state machine from `defineMachine`, with typed commands and queries. Pass the same `machine` as on the
- * nodes. The nodes check the input of clients, for which you should set `requireCheckedInput`, and limit the time of their queries: see
- * [state machines](docs/reference/machines.md).
+ * nodes. The nodes check the input of clients, and limit the time of their queries. Set `requireCheckedInput` on the nodes to refuse input
+ * that they cannot check: see [state machines](docs/reference/machines.md).
  */
 export function connectSmalti<Commands, Queries>(
   addresses: string | readonly string[],

@@ -8,7 +8,10 @@ export interface Placed {
   readonly at: Cursor;
 }
 
-/** A condition of a transaction: that a value is unchanged, or that a lock or a job is still held. */
+/**
+ * A condition requires that a value is unchanged, or that a lock or a job is still held. Pass it in {@link TransactionOptions.if}.
+ * Signatures also call this type `KvCondition`.
+ */
 export type Condition = KvCondition;
 
 /** A value that was read, with a transaction condition that holds while the value is unchanged. */

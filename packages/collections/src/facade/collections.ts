@@ -96,7 +96,7 @@ export class Collections {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * const users = smalti.map<{ name: string }>('users');
@@ -119,7 +119,7 @@ export class Collections {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * const motd = smalti.cell<string>('motd');
@@ -142,7 +142,7 @@ export class Collections {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * const { current: owner } = await smalti.once<string>('owner').set('n1');
@@ -163,7 +163,7 @@ export class Collections {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * const admins = smalti.set('admins');
@@ -186,7 +186,7 @@ export class Collections {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * const steps = smalti.vec<string>('steps');
@@ -209,7 +209,7 @@ export class Collections {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * const tasks = smalti.priorityQueue<string>('tasks');
@@ -227,7 +227,7 @@ export class Collections {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * const mails = smalti.queue<string>('mails');
@@ -246,7 +246,7 @@ export class Collections {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * const batch = await smalti.batch('album-17').open();
@@ -289,7 +289,7 @@ export class Collections {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * await smalti.schedule('report', '0 3 * * *', { timeZone: 'Europe/Berlin' }, async (job) => {
@@ -352,7 +352,7 @@ export class Collections {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * const logins = smalti.rateLimiter('logins', { limit: 5, windowMs: 60_000 });
@@ -368,7 +368,7 @@ export class Collections {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * const news = smalti.topic<string>('news');
@@ -390,7 +390,7 @@ export class Collections {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * async function buy(smalti: Collections, item: string): Promise<boolean> {
    *   const stock = smalti.map<number>('stock');
@@ -417,7 +417,7 @@ export class Collections {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * await smalti.lock('migration').run(async (held) => {
@@ -436,7 +436,7 @@ export class Collections {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * await smalti.elect('scheduler', async ({ signal }) => {
@@ -457,7 +457,7 @@ export class Collections {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * declare const at: number; // from the result of a write in another process
@@ -482,7 +482,7 @@ export class Collections {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * await smalti.close({ timeoutMs: 10_000 });

@@ -7,7 +7,7 @@ import { decode, encode } from 'cborg/extended';
  *
  * @example
  * ```ts
- * import { type Collections, cborCodec } from '@smalti/collections';
+ * import { type Collections, cborCodec } from 'smalti';
  *
  * async function fill(smalti: Collections): Promise<void> {
  *   const carts = smalti.map('carts', { codec: cborCodec<Map<string, number>>() });

@@ -43,7 +43,7 @@ export class Lock {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * const held = await smalti.lock('report').acquire({ timeoutMs: 5_000 });
@@ -65,7 +65,7 @@ export class Lock {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * await using held = await smalti.lock('cleanup').tryAcquire();
@@ -82,7 +82,7 @@ export class Lock {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * const token = await smalti.lock('report').run((held) => held.token, { timeoutMs: 5_000 });

@@ -88,12 +88,12 @@ export class ReplicatedCell<V> {
 
   /**
    * Replaces the value with the result of `updater`, atomically; `undefined` clears the cell. Calls run one at a time in this process, and
-   * are retried if another process changes the value, so `updater` must have no side effects. The cell keeps its TTL. The result is
-   * `{ value, at }`, with the new value.
+   * are retried if another process changes the value, so `updater` must have no side effects. The cell keeps its TTL unless you pass
+   * `ttlMs`. The result is `{ value, at }`, with the new value.
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * await smalti.cell<string[]>('hosts').update((hosts = []) => [...hosts, 'n4']);
@@ -115,7 +115,7 @@ export class ReplicatedCell<V> {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * const { value: id } = await smalti.cell<number>('next-id').increment();
@@ -157,7 +157,7 @@ export class ReplicatedCell<V> {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * for await (const change of smalti.cell('config').watch()) console.log(change);

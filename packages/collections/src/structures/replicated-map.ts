@@ -67,7 +67,7 @@ export class ReplicatedMap<V> {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * await smalti.map<string>('sessions').set('s1', 'ada', { ttlMs: 60_000, if: 'absent' });
@@ -113,7 +113,7 @@ export class ReplicatedMap<V> {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * const { exchanged } = await smalti.map<string>('orders').compareExchange('o1', 'open', 'paid');
@@ -132,12 +132,12 @@ export class ReplicatedMap<V> {
 
   /**
    * Replaces a value with the result of `updater`, atomically; `undefined` deletes the entry. Calls for one key run one at a time in this
-   * process, and are retried if another process changes the value, so `updater` must have no side effects. The entry keeps its TTL. The
-   * result is `{ value, at }`, with the new value.
+   * process, and are retried if another process changes the value, so `updater` must have no side effects. The entry keeps its TTL
+   * unless you pass `ttlMs`. The result is `{ value, at }`, with the new value.
    *
    * @example
    * ```ts
-   * import type { ReplicatedMap } from '@smalti/collections';
+   * import type { ReplicatedMap } from 'smalti';
    *
    * async function tag(tags: ReplicatedMap<string[]>): Promise<void> {
    *   await tags.update('ada', (old = []) => [...old, 'admin']);
@@ -161,7 +161,7 @@ export class ReplicatedMap<V> {
    *
    * @example
    * ```ts
-   * import type { ReplicatedMap } from '@smalti/collections';
+   * import type { ReplicatedMap } from 'smalti';
    *
    * async function isAllowed(hits: ReplicatedMap<number>, user: string): Promise<boolean> {
    *   const { value } = await hits.increment(user, 1, { ttlMs: 60_000 });
@@ -211,7 +211,7 @@ export class ReplicatedMap<V> {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * const name = (await smalti.map<string>('sessions').get('s1')) ?? 'guest';
@@ -254,7 +254,7 @@ export class ReplicatedMap<V> {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * for await (const [key, value] of smalti.map('users').entries()) console.log(key, value);
@@ -280,7 +280,7 @@ export class ReplicatedMap<V> {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * for await (const change of smalti.map('users').watch()) console.log(change);

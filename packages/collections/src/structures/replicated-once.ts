@@ -66,7 +66,7 @@ export class ReplicatedOnce<V> {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * const owner = await smalti.once<string>('owner').wait({ timeoutMs: 5_000 });

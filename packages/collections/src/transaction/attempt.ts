@@ -15,8 +15,8 @@ export interface Transaction {
   /**
    * Returns a view of the collection whose reads and writes belong to this transaction.
    *
-   * The view lacks `wait`, `watch`, `mirror`, `update` and `compareExchange`, and on a client `peek`. Of a job queue, only `put`, `putAll`,
-   * `cancel` and `retry` can take part, so a transaction cannot read a queue. Locks, topics and rate limiters cannot take part.
+   * The view lacks `wait`, `watch`, `mirror`, `update` and `compareExchange`, and on a client its `peek` throws. Of a job queue, only `put`,
+   * `putAll`, `cancel` and `retry` can take part, so a transaction cannot read a queue. Locks, topics and rate limiters cannot take part.
    *
    * @throws SmaltiError `BAD_OPTION`
    */
@@ -25,7 +25,7 @@ export interface Transaction {
    * Acknowledges the job, and stores `result` if the job retains its result. The transaction is applied only if no other worker has the
    * job. The value that the handler returns afterwards is ignored.
    *
-   * Such a transaction also runs while [memory is full](docs/reference/memory.md), when a write outside it is refused at once. If it adds
+   * Such a transaction also runs while [memory is full](docs/reference/memory.md), whereas a write outside it is refused at once. If it adds
    * more than the job frees, it runs only until its share of the reserve is used. A refused job waits until memory is free.
    */
   done(job: Job<unknown>, result?: unknown): void;

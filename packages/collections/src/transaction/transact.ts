@@ -11,8 +11,8 @@ import { ContentionTurn } from '../locks/contention-turn.ts';
 import { Attempt, type DrainedIterators, type TransactionWork, type WrittenStep } from './attempt.ts';
 
 /**
- * The options of a transaction. Without `timeoutMs`, time spent queuing behind other transactions does not count towards the timeout, as
- * long as those transactions commit.
+ * A transaction fails with `TIMEOUT` after `timeoutMs`, by default ten seconds. Time spent queuing behind other transactions counts against
+ * an explicit `timeoutMs`, but not against the default as long as those transactions commit.
  */
 export interface TransactionOptions extends CallOptions {
   /** Conditions that must hold too: that a value is unchanged since `see`, or that a lock is held. */

@@ -148,8 +148,8 @@ export function explore<Command, Query, Result>(
  * Runs a scenario once for each seed, each time on a new test cluster. The seed determines the faults and everything that the cluster does,
  * so a run replays exactly, unless the scenario uses real time, randomness or I/O. The clock moves whenever the scenario waits.
  *
- * A replay needs the same version of Smalti, and plugins that keep no data from earlier runs, as a shared archive does. If no run calls
- * `injectFaults`, the call fails with `BAD_OPTION`.
+ * A replay needs the same version of Smalti, and can differ if a plugin, such as a shared archive, keeps data from earlier runs. If no run
+ * calls `injectFaults`, the call fails with `BAD_OPTION`.
  *
  * With a custom machine that has snapshots, `explore` takes a checkpoint after the scenario, and fails the seed if the running replicas
  * differ in their state or in the stored results of commands. That comparison needs a leader.

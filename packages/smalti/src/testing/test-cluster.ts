@@ -332,8 +332,10 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
 
   /**
    * Freezes a node or a client as SIGSTOP or a long garbage collection would, for `ms` virtual milliseconds or until {@link resume}. Its
-   * connections stay open, while its timers, messages and calls wait, as does {@link sleep} in its handlers. It does not notice that its
-   * leases run out. This method does not move the clock, and neither do the waiting calls of a process that is paused without `ms`. So
+   * connections stay open, while its timers, messages and calls wait, as does {@link sleep} in its handlers of `work`, `schedule`, `elect`
+   * and a lock's `run`. It does not notice that its leases run out.
+   *
+   * This method does not move the clock, and neither do the waiting calls of a process that is paused without `ms`. So
    * resume such a process before you await its calls or its `close()`. `crash` and `restart` also end a pause.
    *
    * @throws SmaltiError `BAD_OPTION`, or `STOPPED` if the process is down.

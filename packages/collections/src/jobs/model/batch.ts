@@ -122,7 +122,7 @@ export class Batch<R = unknown> {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * const batch = await smalti.batch('nightly').open();

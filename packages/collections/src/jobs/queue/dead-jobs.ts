@@ -83,7 +83,7 @@ export class DeadJobs<V> {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * const { dead } = smalti.queue('mails');

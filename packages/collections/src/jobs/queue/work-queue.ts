@@ -108,7 +108,7 @@ export class WorkQueue<V, R = unknown> {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * const { id } = await smalti.queue<string>('mails').put('ada@example.com', { delayMs: 60_000 });
@@ -145,7 +145,7 @@ export class WorkQueue<V, R = unknown> {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * await smalti.queue<string>('mails').work(async (job) => console.log(job.value), { concurrency: 4 });
@@ -175,7 +175,7 @@ export class WorkQueue<V, R = unknown> {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * const job = await smalti.queue<string>('mails').take({ timeoutMs: 1_000 });
@@ -235,7 +235,10 @@ export class WorkQueue<V, R = unknown> {
     return job && toJobStatus(this.#storedKey.client, job);
   }
 
-  /** Yields the jobs in a state. It reads them in pages, so a job that changes meanwhile may be missed or repeated. */
+  /**
+   * Yields the jobs that are `waiting`, `delayed`, `running` or `dead`, or that `keepResultMs` retains as `completed` or `cancelled`. It
+   * reads them in pages, so a job that changes meanwhile may be missed or repeated.
+   */
   list(state: JobState, options: ReadOptions = {}): AsyncIterableIterator<JobInfo<V, R>> {
     return this.#storedKey.iterate(options, (read) => this.#list(state, read));
   }
@@ -268,7 +271,7 @@ export class WorkQueue<V, R = unknown> {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * const reports = smalti.queue<string, { url: string }>('reports', { keepResultMs: 60_000 });
@@ -359,7 +362,7 @@ export class WorkQueue<V, R = unknown> {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * for await (const event of smalti.queue('mails').events()) {

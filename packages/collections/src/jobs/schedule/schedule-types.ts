@@ -45,8 +45,8 @@ export interface TimingOptions {
    */
   readonly missed?: 'once' | 'skip';
   /**
-   * Decides about an occurrence while an earlier run has not ended, because that run outlasts the period, waits for a retry, or its queue
-   * is paused or has no worker. Runs themselves overlap only if a handler outlives its lease or ignores its time limit.
+   * Decides how an occurrence is handled while an earlier run has not ended. That run may outlast the period or wait for a retry, or its
+   * queue may be paused or have no worker. Runs themselves overlap only if a handler outlives its lease or ignores its time limit.
    *
    * - With `queue`, the default, the job waits in order, so all occurrences run after a long pause. A warning is logged when three runs
    *   have piled up, except while the schedule catches up.

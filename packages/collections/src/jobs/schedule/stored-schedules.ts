@@ -39,7 +39,7 @@ export class StoredSchedules<V> {
    *
    * @example
    * ```ts
-   * import type { Collections } from '@smalti/collections';
+   * import type { Collections } from 'smalti';
    *
    * declare const smalti: Collections;
    * const digests = smalti.queue<{ user: string }>('digests');
@@ -100,7 +100,8 @@ export class StoredSchedules<V> {
   }
 
   /**
-   * Puts a job for the schedule now, whatever its `overlap` is. The job waits for earlier runs, and the occurrences stay as they are.
+   * Puts a job for the schedule now, whatever its `overlap` is, and returns the job's `id` as `put` does. The job waits for earlier runs,
+   * and the occurrences stay as they are.
    *
    * @throws SmaltiError `REJECTED` if the schedule does not exist.
    */

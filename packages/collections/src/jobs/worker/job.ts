@@ -150,7 +150,7 @@ export class Job<V> {
    *
    * @example
    * ```ts
-   * import type { Job } from '@smalti/collections';
+   * import type { Job } from 'smalti';
    *
    * declare const job: Job<string>;
    * const status = await job.step('notify', async () => (await fetch(job.value, { method: 'POST' })).status);
@@ -250,18 +250,18 @@ export class Job<V> {
     );
   }
 
-  /** The transaction step with which `tx.done` acknowledges the job. */
+  /** @internal The transaction step with which `tx.done` acknowledges the job. */
   get ending(): KvPlainCommand {
     return this.endingWith(undefined);
   }
 
-  /** Returns the same transaction step as `ending`, but with a result. */
+  /** @internal Returns the same transaction step as `ending`, but with a result. */
   endingWith(result: unknown): KvPlainCommand {
     this.#warnIfResultDropped(result);
     return this.#lease.completion(result);
   }
 
-  /** `tx.done` calls this when its transaction was applied. */
+  /** @internal `tx.done` calls this when its transaction was applied. */
   endedElsewhere(): void {
     this.#lease.endedElsewhere();
   }
