@@ -38,6 +38,22 @@ export type Plugins = { [Kind in keyof typeof KINDS]?: string };
  * @throws Error if it is open.
  */
 export declare function open(options: OpenOptions): Handle;
+/** Works like open. */
+export const reopen = open as typeof open;
+interface Sizes {
+  /** The first size. */
+  first: number;
+  /** The second size. */
+  second: number;
+}
+export interface SizeOptions {
+  /** The compiler meets these names in reverse order. */
+  unrelated: 'second' | 'first' | null;
+  /** These fields have entries. */
+  picked: Pick<Sizes, 'first' | 'second'>;
+  /** This field has none. */
+  record: Record<'undeclared', number>;
+}
 export function bare(): void {}
 function hidden(): void {}
 export {
@@ -63,6 +79,9 @@ it.each([
   ['an inherited method', 'Inherited members: [`close`](#baseclose)'],
   ['an intersected option', 'Inherited members: [`inherited`](#sharedinherited)'],
   ['a mapped option', '### Plugins.store\n\n`store?: string`\n\nThe log store.'],
+  ['fields in the order of their source', 'Fields: [`first`](#sizesfirst), [`second`](#sizessecond)'],
+  ['a sorted union', 'unrelated: "first" | "second" | null'],
+  ['a function with the type of another', '`reopen: typeof open` (see [`open`](#open))'],
   ['links', 'until [`Handle.close`](#baseclose). See [locks](../guides/locks.md#fencing).'],
   ['parameters and errors', '- `options`: the settings.\n\n**Throws** Error if it is open.'],
 ])('a page shows %s', (_, text) => {
@@ -87,6 +106,7 @@ it('functions, methods and options without a description are reported', () => {
       'OpenOptions (intersected)',
       'Plugins.mapped',
       'Shared.inherited',
+      'SizeOptions.record (undeclared)',
       'bare',
     ].map((name) => `${SOURCE_PATH}: ${name}`),
   );

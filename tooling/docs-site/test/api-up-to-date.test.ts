@@ -12,6 +12,13 @@ it("docs/api matches the output of 'pnpm generate'", () => {
   expect(findStalePages(repositoryRoot, renderPages(api))).toEqual([]);
 });
 
+it.each(['timing', 'limits', 'checkpoints', 'paging'])('the option %s has typed fields', (option) => {
+  const entries = api.entries
+    .flatMap(({ members }) => members)
+    .filter(({ name }) => name === `SmaltiOptions.${option}`);
+  expect(entries.flatMap((entry) => api.fieldsOf(entry))).not.toEqual([]);
+});
+
 it('every public function, method and option has a doc comment', () => {
   expect(findMissingComments(api)).toEqual([]);
 });

@@ -70,6 +70,18 @@ it('a package ships the API pages of its exports', () => {
   expect(paths).not.toContain('docs/api/simulator.md');
 });
 
+it('a package ships the API pages to which its guides link', () => {
+  const texts: Readonly<Record<string, string>> = {
+    'packages/a/README.md': '[guide](../../docs/guide.md)',
+    'docs/guide.md': '[put](api/jobs.md#put)',
+    'docs/api/jobs.md': '# put',
+  };
+  const links: Links = { read: (path) => texts[path] ?? null, packageIn: () => null, web: null };
+  const documents = collectDocuments('packages/a', () => false, links);
+  expect(documents.get('docs/guide.md')).toBe('[put](api/jobs.md#put)');
+  expect(documents.get('docs/api/jobs.md')).toBe('# put');
+});
+
 it('smalti ships all pages of the index, and the alert rules', () => {
   const documents = collectDocuments('packages/smalti', () => false, linksOf(root, repository));
   expect([...documents.keys()]).toEqual(

@@ -12,7 +12,7 @@ import {
   type SomeType,
 } from 'typedoc';
 import ts from 'typescript';
-import { OPAQUE_TYPES } from './subjects.ts';
+import { OPAQUE_TYPES, SELECTED_EXPORTS } from './subjects.ts';
 
 /** A function, constant, type or member, which gets one heading in the reference. */
 export interface Entry {
@@ -96,6 +96,7 @@ function findExports(
     const module = file && checker.getSymbolAtLocation(file);
     if (module === undefined) throw new Error(`the source of ${entryPoint} was not found at ${path}`);
     for (const exported of checker.getExportsOfModule(module)) {
+      if (SELECTED_EXPORTS[entryPoint]?.includes(exported.name) === false) continue;
       const isAlias = (exported.flags & ts.SymbolFlags.Alias) !== 0;
       if (isAlias && exported.declarations?.some(ts.getJSDocDeprecatedTag)) continue;
       const target = isAlias ? checker.getAliasedSymbol(exported) : exported;
@@ -151,7 +152,9 @@ class ConvertedApi implements Api {
   }
 
   typesUsedBy(reflection: Reflection): Entry[] {
-    return this.#entriesOf(partsOf(reflection).references.flatMap((each) => this.#symbolOf(each) ?? []));
+    return this.#entriesOf(partsOf(reflection).references.flatMap((each) => this.#symbolOf(each) ?? [])).sort(
+      (a, b) => a.name.localeCompare(b.name, 'en'),
+    );
   }
 
   inheritedBy({ reflection, members }: Entry): Entry[] {
@@ -169,12 +172,13 @@ class ConvertedApi implements Api {
     if (symbol === undefined) return [];
     if (!reflection.kindOf(ReflectionKind.Property)) {
       const declared = checker.getDeclaredTypeOfSymbol(symbol);
-      return declared.isUnion() ? [] : declared.getProperties();
+      return declared.isUnion() ? [] : declared.getProperties().toSorted(compareDeclarations);
     }
     const type = checker.getTypeOfSymbol(symbol);
     return (type.isUnion() ? type.types : [type])
       .filter((each) => each.getSymbol()?.declarations?.some(ts.isMappedTypeNode))
-      .flatMap((each) => each.getProperties());
+      .flatMap((each) => each.getProperties())
+      .sort(compareDeclarations);
   }
 
   /** Returns the interfaces that declare those properties. A mapped type need not name them. */
@@ -212,6 +216,10 @@ class ConvertedApi implements Api {
     };
     return (project.children ?? []).slice(before).map((reflection) => {
       reflection.name = name;
+      // TypeDoc would expand `as typeof f` to all overloads of `f`, with their comments.
+      const assertion = symbol.declarations?.find(ts.isVariableDeclaration)?.initializer;
+      if (assertion && ts.isAsExpression(assertion) && ts.isTypeQueryNode(assertion.type))
+        reflection.type = converter.convertType(this.#context.withScope(reflection), assertion.type);
       if (isMapped) {
         delete reflection.type;
         for (const each of this.#propertiesOf(reflection))
@@ -251,6 +259,17 @@ class ConvertedApi implements Api {
     );
     return symbol && checker.getExportSymbolOfSymbol(symbol);
   }
+}
+
+/** Orders properties as their sources do. The compiler orders those of `Pick` and `Omit` by when it first met each name, in any type. */
+function compareDeclarations(a: ts.Symbol, b: ts.Symbol): number {
+  const fileOf = ({ declarations }: ts.Symbol): string => declarations?.[0]?.getSourceFile().fileName ?? '';
+  const positionOf = ({ declarations }: ts.Symbol): number => declarations?.[0]?.pos ?? 0;
+  return (
+    fileOf(a).localeCompare(fileOf(b), 'en') ||
+    positionOf(a) - positionOf(b) ||
+    a.name.localeCompare(b.name, 'en')
+  );
 }
 
 /** Removes `& NoInfer<…>` from a property's type. That part only produces compiler errors, and its expansion is unreadable. */

@@ -39,7 +39,12 @@ export function findMissingComments(api: Api): string[] {
         // The Standard Schema specification documents the fields of `~standard`.
         return reflection.name !== '~standard' && (options.has(entry) || isCallable(field.reflection));
       });
+      const undeclared =
+        entry !== owner && options.has(entry)
+          ? api.fieldsOf(entry).filter((field) => typeof field === 'string')
+          : [];
       return [
+        ...undeclared.map((field) => `${name} (${field})`),
         ...(needsComment && !isDocumented(reflection) ? [name] : []),
         ...fields
           .filter((field) => !isDocumented(field.reflection))
@@ -62,7 +67,10 @@ function findOptions(api: Api): Set<Entry> {
   const nested = options.flatMap(({ reflection }) =>
     isCallable(reflection) ? [] : api.typesUsedBy(reflection),
   );
-  return new Set([...options, ...nested.flatMap(({ members }) => members)]);
+  const mapped = options
+    .flatMap((option) => api.fieldsOf(option))
+    .filter((field) => typeof field !== 'string');
+  return new Set([...options, ...nested.flatMap(({ members }) => members), ...mapped]);
 }
 
 function signaturesOf({ signatures, type }: DeclarationReflection): SignatureReflection[] {

@@ -38,7 +38,11 @@ export function renderPages(api: Api): Map<string, string> {
 const CATEGORIES = ['Functions', 'Objects', 'Options', 'Other types and constants'] as const;
 
 function categoryOf({ name, reflection, members }: Entry): (typeof CATEGORIES)[number] {
-  if (reflection.kindOf(ReflectionKind.Function)) return 'Functions';
+  if (
+    reflection.kindOf(ReflectionKind.Function) ||
+    (reflection.kindOf(ReflectionKind.Variable) && reflection.type?.type === 'query')
+  )
+    return 'Functions';
   if (name.endsWith('Options')) return 'Options';
   const isObject =
     reflection.kindOf(ReflectionKind.Class) || members.some((each) => each.reflection.signatures);
@@ -47,7 +51,7 @@ function categoryOf({ name, reflection, members }: Entry): (typeof CATEGORIES)[n
 
 function compareEntries(a: Entry, b: Entry): number {
   const rank = (entry: Entry): number => CATEGORIES.indexOf(categoryOf(entry));
-  return rank(a) - rank(b) || a.name.localeCompare(b.name, 'en');
+  return rank(a) - rank(b) || a.name.localeCompare(b.name, 'en') || a.path.localeCompare(b.path, 'en');
 }
 
 /** The keyword keeps the anchor of the type `GroupStatus` apart from that of the method `Group.status`. */
@@ -89,8 +93,10 @@ class PageWriter {
       ),
     ]);
     const introduction =
-      'These pages give the signature and the doc comment of each public function, method and option. The [guides](../README.md) teach by example.';
-    return `${paragraphs('# API reference', NOTICE, introduction, ...sections)}\n`;
+      'These pages give the signature and the doc comment of each public function, method and option of the library, the client, the toolkit and the test cluster. The [guides](../README.md) teach by example.';
+    const omissions =
+      'The packages from which `smalti` is assembled (`cli`, `collections`, `keyspace`, `node`, `server` and `wire`) have further exports, which their READMEs introduce.';
+    return `${paragraphs('# API reference', NOTICE, introduction, omissions, ...sections)}\n`;
   }
 
   page(title: string, entries: readonly Entry[]): string {

@@ -83,6 +83,15 @@ function formatTypes(types: readonly SomeType[], separator = ', ', context?: Typ
   return types.map((each) => formatType(each, context)).join(separator);
 }
 
+/** Sorts the variants, with `null` and `undefined` last, because the compiler's order depends on unrelated types. */
+function formatUnion(types: readonly SomeType[]): string {
+  const rank = (text: string): number => ['null', 'undefined'].indexOf(text);
+  return types
+    .map((each) => formatType(each, TypeContext.unionElement))
+    .sort((a, b) => rank(a) - rank(b) || a.localeCompare(b, 'en', { numeric: true }))
+    .join(' | ');
+}
+
 export function formatType(type: SomeType | undefined, context: TypeContext = TypeContext.none): string {
   if (type === undefined) return 'unknown';
   const text =
@@ -104,7 +113,7 @@ export function formatType(type: SomeType | undefined, context: TypeContext = Ty
       tuple: ({ elements }) => `[${formatTypes(elements)}]`,
       typeOperator: ({ operator, target }) =>
         `${operator} ${formatType(target, TypeContext.typeOperatorTarget)}`,
-      union: ({ types }) => formatTypes(types, ' | ', TypeContext.unionElement),
+      union: ({ types }) => formatUnion(types),
     }) ?? type.toString();
   return type.type !== 'reflection' && type.needsParenthesis(context) ? `(${text})` : text;
 }

@@ -11,7 +11,13 @@ export const API_INDEX = `${API_FOLDER}/README.md`;
  */
 const UNLISTED = /\/internal$|^create-|^@smalti\/(cli|collections|keyspace|node|server|wire)(\/|$)/;
 
-/** Unexported types that public signatures name, but whose members a program does not use. They get no entries. */
+/** These exports of unlisted entry points do get entries, because a program with a composed node calls them. */
+export const SELECTED_EXPORTS: Readonly<Record<string, readonly string[]>> = {
+  '@smalti/node': ['adaptMeter', 'adaptTracer'],
+  '@smalti/server': ['adaptMeter', 'adaptTracer', 'openServers'],
+};
+
+/** Public signatures name these types, but a program only passes their values on. They get no entries. */
 export const OPAQUE_TYPES: ReadonlySet<string> = new Set([
   // The encoded operations of the key-value machine.
   'KvCommand',
@@ -49,7 +55,9 @@ export function publicEntryPoints(packages: readonly Package[]): Map<string, str
       Object.entries(manifest.exports ?? {}).flatMap(([entry, target]): [string, string][] => {
         const source = (target as Record<string, string>)['@smalti/source'];
         const name = manifest.name + entry.slice(1);
-        return source === undefined || UNLISTED.test(name) ? [] : [[name, posix.join(folder, source)]];
+        return source === undefined || (UNLISTED.test(name) && !(name in SELECTED_EXPORTS))
+          ? []
+          : [[name, posix.join(folder, source)]];
       }),
     );
   return new Map(all.sort(([a], [b]) => Number(a.startsWith('@')) - Number(b.startsWith('@'))));
@@ -69,7 +77,7 @@ const subject = (name: string, title: string, ...sources: string[]): Subject => 
 });
 
 export const SUBJECTS: readonly Subject[] = [
-  subject('smalti', 'Opening a member', 'smalti/', 'node/', 'collections/facade/'),
+  subject('smalti', 'Opening a member', 'smalti/', 'node/', 'server/', 'collections/facade/'),
   subject('collections', 'Collections and transactions', 'collections/', 'keyspace/'),
   subject(
     'coordination',

@@ -67,7 +67,8 @@ export function collectDocuments(
 }
 
 const PAGE_PATTERN = /^docs\/.+\.md$/;
-const REFERENCE_PAGE = /^docs\/reference\/.+\.md$/;
+/** Every API page links to the API index, which would bring all the others. */
+const REFERENCE_PAGE = /^docs\/(api|reference)\/(?!README).+\.md$/;
 const API_INDEX = 'docs/api/README.md';
 const API_PAGE = /^docs\/api\/.+\.md$/;
 const LINK = /\[((?:[^[\]]|\[[^\]]*\])*)\]\(([^()\s]+)\)/g;
