@@ -68,11 +68,14 @@ export interface ReadonlyMachineMap<V> extends Iterable<[key: string, value: Imm
 
 /** A sorted map in the state of a machine, as a command sees it. A command may write to it while iterating. */
 export interface MachineMap<V> extends ReadonlyMachineMap<V> {
-  /** Stores a copy of the value. */
+  /**
+   * Stores a copy of the value.
+   * @throws TypeError if the key is not a string, or the value is not plain data.
+   */
   set(key: string, value: Immutable<V>): void;
   /** Stores and returns the result of `change`, which receives the current value, or undefined if there is none. */
   update(key: string, change: (value: Immutable<V> | undefined) => Immutable<V>): Immutable<V>;
-  /** Returns true if the key existed. */
+  /** Deletes the key, and returns true if it existed. */
   delete(key: string): boolean;
   /** Deletes all keys. That takes linear time, except for the keys that a paged node has only on disk. */
   clear(): void;

@@ -20,9 +20,9 @@ import { MemoryWire } from './memory-wire.ts';
 
 /** The ports that a node uses. */
 export interface MemoryPorts {
-  /** Provides the time for timeouts. */
+  /** Provides the time and the timers for timeouts. */
   readonly clock: Clock;
-  /** Runs timers and deferred work. */
+  /** Defers work to the end of this event loop turn, or to the next turn. */
   readonly scheduler: Scheduler;
   /** Provides the randomness for handshakes. */
   readonly random: Random;

@@ -67,9 +67,9 @@ export interface WsTransportOptions {
    * Certificates are not verified, as with `verify: false`. The default is false.
    */
   readonly followTls?: boolean;
-  /** Provides the time for timeouts. */
+  /** Provides the time and the timers for timeouts. */
   readonly clock: Clock;
-  /** Runs timers and deferred work. */
+  /** Defers work to the end of this event loop turn, or to the next turn. */
   readonly scheduler: Scheduler;
   /** Provides the randomness for handshakes. */
   readonly random: Random;

@@ -54,7 +54,7 @@ const MIN_REPLACEMENT_INTERVAL_MS = 3_600_000;
 
 /** The options of an {@link ArchiveUploader}. */
 export interface UploaderOptions {
-  /** Decides which older checkpoints stay in the archive. */
+  /** Decides which older checkpoints stay in the archive. Default: `DEFAULT_RETENTION`. */
   readonly retention?: Retention;
   /**
    * A longer gap between two checkpoints may be a jump of a wrong clock, so nothing is deleted by age for a day after it. In milliseconds.

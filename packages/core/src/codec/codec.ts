@@ -5,7 +5,7 @@
  * that it passes to one, so buffers may be reused and decoded values may be kept and changed.
  */
 export interface Codec<T> {
-  /** Returns the bytes of a value. Equal values must give equal bytes. */
+  /** Returns the bytes of a value. The same value must always give the same bytes. */
   encode(value: T): Uint8Array;
   /** Returns the value that the bytes encode, and throws if they are invalid. */
   decode(bytes: Uint8Array): T;

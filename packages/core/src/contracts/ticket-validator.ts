@@ -44,9 +44,9 @@ export interface TicketGrants {
    */
   readonly work?: readonly string[];
   /**
-   * The batches of jobs that the holder may add to, wait for, read and cancel. Putting a job also needs `put` on its queue.
+   * The batches of jobs that the holder may add to and wait for. Putting a job also needs `put` on its queue.
    *
-   * The holder may open, read and cancel these batches in whichever queues their jobs are. A worker needs this grant only to read
+   * The holder may also open, read and cancel these batches in whichever queues their jobs are. A worker needs this grant only to read
    * `job.batch` or `job.after`.
    */
   readonly batch?: readonly string[];
@@ -57,7 +57,8 @@ export interface TicketGrants {
   /** The queries of a service or a defined machine that the holder may send. Nodes up to release 0.5.0 ignore this grant and the next. */
   readonly query?: readonly string[];
   /**
-   * The commands of a service or a defined machine that the holder may send. No grant allows an internal command or an action.
+   * The commands of a service or a defined machine that the holder may send. No client can call an internal command or an action, even
+   * with `all` or a password.
    *
    * For example, `{ command: ['hold', 'confirm'], query: ['seat*'] }` allows two commands, and the queries whose names start with
    * `seat`. The calls of a hand-written machine have no names, so they need `commands` or `queries`.

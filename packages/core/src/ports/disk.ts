@@ -106,15 +106,21 @@ export type OpenMode =
 export interface Disk {
   /** The location of the disk for messages, e.g. an absolute path. */
   readonly location: string;
-  /** Opens an existing file or creates a new one, according to `mode`, and passes it to `done`. */
+  /**
+   * Opens an existing file or creates a new one, according to `mode`, and passes it to `done`. It fails with `missing` or `exists`
+   * otherwise.
+   */
   open(path: string, mode: OpenMode, done: DiskCallback<DiskFile>): void;
-  /** Creates a folder. Its name is durable after `syncDirectory` of its parent. */
+  /**
+   * Creates a folder in an existing parent, or fails with `exists` if the name is taken. Its name is durable after `syncDirectory` of its
+   * parent.
+   */
   makeDirectory(path: string, done: DiskCallback): void;
   /** Names in a folder, sorted by code unit, without `.` and `..`. */
   list(path: string, done: DiskCallback<readonly string[]>): void;
-  /** Renames a file. The new name is durable after `syncDirectory`. */
+  /** Renames a file, and replaces any file at `to`. The new name is durable after `syncDirectory`. */
   rename(from: string, to: string, done: DiskCallback): void;
-  /** Removes a file's name. The removal is durable after `syncDirectory`. */
+  /** Removes a file's name, or fails with `missing`. The removal is durable after `syncDirectory`. */
   unlink(path: string, done: DiskCallback): void;
   /** Makes the names that were created, renamed or unlinked in this folder durable. */
   syncDirectory(path: string, done: DiskCallback): void;

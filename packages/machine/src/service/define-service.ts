@@ -13,19 +13,24 @@ import type { CallerOptions, ServiceDeclaration, ServiceDefinition } from './typ
  * a handler may throw, use random numbers, and be edited. One run of a call takes effect, but the handler can run again after a leader
  * change, so it must have no effects outside the state.
  *
- * A call that exceeds its time limit twice fails. For the next 10 seconds, that caller's calls of the handler fail without a run. Calls
- * without a caller count as one caller's if their input is equal. Any other endless call delays all calls by about ten time limits.
- * A live query waits for the end of those 10 seconds instead of failing. With paging, a call that the disk slows gets three more runs,
- * each with a warmer cache. A terminated handler runs no `finally` block.
- * After handlers have blocked a node for about a third of the limit or more, that node starts none for three times as long.
+ * The result is the definition that you pass as the option `machine`.
  *
- * On Node.js, `process.exit()` throws in a command or a query, and the rejection of a promise that one creates is only logged. Smalti cannot
- * contain an exhausted heap, an `exit` that was imported by name, an exception in a timer, or a loop after an `await`.
- * To stop such a command from ending node after node, every uncommitted command fails with `OVERTAKEN` after two lost leaders, and a
- * node logs its name. It takes three if its client reaches no node during the first election.
- * A client resends a query until its timeout, and a live query
- * until it is closed. A client of release 0.5.0 also resends a command until its timeout.
- * Rejections are caught for the first 50,000 promises of a call.
+ * A call that exceeds its [time limit](docs/reference/services.md#limits) runs once more, alone, before it fails. That delays all calls by
+ * about ten time limits. With paging, a call that the disk slows gets three more runs, each with a warmer cache. A terminated handler runs
+ * no `finally` block.
+ *
+ * For the next 10 seconds, that caller's calls of the handler fail without a run, and its live queries wait. Calls without a caller count
+ * as one caller's if their input is equal. After handlers have blocked a node for about a third of the limit or more, that node starts none
+ * for three times as long.
+ *
+ * On Node.js, `process.exit()` throws in a command or a query. If a promise that a handler has created rejects, the node only logs that,
+ * for the first 50,000 promises of a call. Smalti cannot contain an exhausted heap, an `exit` that was imported by name, an exception in a
+ * timer, or a loop after an `await`.
+ *
+ * To stop such a command from ending node after node, every uncommitted command fails with `OVERTAKEN` after two lost leaders, and a node
+ * logs its name. It takes three leaders if the command's client reaches no node during the first election. Queries have no such bound: a
+ * client resends a query until its timeout, and a live query until it is closed. A client of release 0.5.0 also resends a command until its
+ * timeout.
  *
  * @throws SmaltiError `BAD_OPTION` if the declaration is invalid.
  * @example

@@ -49,7 +49,9 @@ export interface ServiceContext extends QueryContext, CommandContext {
    *
    * @param key at most 1,024 bytes.
    * @param delayMs a negative delay counts as 0.
-   * @throws TypeError if the name is not declared, or the command's schema refuses the input. The schema runs again when the task is due.
+   * @throws TypeError if the name is not declared, the delay is not a number, the input is not plain data, or the command's schema refuses
+   *   the input. The schema runs again when the task is due.
+   * @throws SmaltiError `BAD_OPTION` if the key is too long, or is not a string.
    */
   schedule(key: string, delayMs: number, name: string, input?: unknown): void;
   /** Removes a pending or failed task, and returns true if it existed. An attempt of an action that has started keeps running. */
@@ -69,7 +71,7 @@ export interface ActionContext {
 type ActionHandler = (input: never, context: ActionContext) => unknown;
 
 interface ActionOptions {
-  /** Runs one attempt with the task's input. The attempt fails if it throws or rejects, and its result is dropped. */
+  /** Runs one attempt with the task's input. The attempt fails if the function throws or rejects. A returned value is ignored. */
   readonly run: ActionHandler;
   /** The task fails after this many attempts, including those that a leader change has interrupted or prevented. Default: 10. */
   readonly maxAttempts?: number;
@@ -94,7 +96,7 @@ export interface ScheduledTask {
   readonly state: 'pending' | 'failed';
   /** The group time before which the task does not run. */
   readonly dueAt: number;
-  /** The number of attempts so far. */
+  /** The number of attempts so far. `retry` resets it to 0. */
   readonly attempts: number;
   /** The reason and the message of the last failure. */
   readonly error: string | null;
@@ -111,10 +113,14 @@ export interface TaskListOptions {
 
 /** Members inspect and retry the tasks of a service through this interface. */
 export interface ScheduledTasks {
-  /** Lists tasks in the order of their keys, with a linearizable read. */
+  /**
+   * Resolves with the pending and failed tasks in the order of their keys, by default the first 100. The read is linearizable.
+   * @throws SmaltiError `BAD_OPTION` if an option is invalid.
+   */
   list(options?: TaskListOptions): Promise<ScheduledTask[]>;
   /**
-   * Runs a failed task again, with the same id and all its attempts. Returns false if no failed task has this key.
+   * Runs a failed task again, with the same id and a new count of attempts. Resolves with true once the task is pending, or with false if
+   * no failed task has this key.
    * @throws SmaltiError `REJECTED` until `logWritesSince` is active.
    */
   retry(key: string): Promise<boolean>;

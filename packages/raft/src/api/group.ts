@@ -84,7 +84,7 @@ export interface GroupNames {
 
 /**
  * These options describe the group that {@link SmaltiNode.join} starts on a node. Only `keys`, `machine` and `sync` are required. The
- * group id is derived from them, so all nodes need the same key and the same signatures.
+ * group id is derived from them, the network and any `validators`, so all nodes need the same key and the same signatures.
  *
  * To create a cluster, give every node the same `peers`. To add a node to a running cluster, give it `join`.
  */
@@ -351,7 +351,11 @@ export type Done<T> = (error: SmaltiError | null, value: T | null) => void;
  */
 export interface GroupHandle<Command, Query, Result> extends AsyncDisposable {
   /**
-   * Resolves with the result of `apply` once the command is committed and applied on this node.
+   * Sends a command, and resolves with `{ result, at }` once it is committed and applied on this node. `result` is the value that `apply`
+   * returned, and `at` is the command's log position.
+   *
+   * At its timeout, by default after 10 seconds, the call rejects with `OFFLINE` if it was still waiting for a leader, and with
+   * `UNKNOWN_OUTCOME` if the command may have been applied. {@link GroupHandle} lists the other errors.
    *
    * @example
    * ```ts
@@ -364,15 +368,20 @@ export interface GroupHandle<Command, Query, Result> extends AsyncDisposable {
    */
   execute(command: Command, options?: CommandOptions): Promise<Executed<Result>>;
   /**
-   * Executes an atomic run: either all commands are applied, consecutively, or none is. If the state machine rejects some, the others still
-   * take effect, and the call rejects with the first reason. `details.refused` then lists their zero-based positions, and `outcome` is
-   * `not-applied` only if all were rejected.
+   * Executes an atomic run: either all commands are applied, consecutively, or none is. If the state machine rejects some, the others
+   * still take effect, and the call rejects with the first reason. `details.refused` then lists their zero-based positions, and `outcome`
+   * is `not-applied` only if all were rejected.
+   *
+   * The call resolves with the `results` in order, and the log indices `first` and `last`. It fails like {@link execute}, and with
+   * `BAD_OPTION` if the group runs a service.
    */
   executeMany(commands: readonly Command[], options?: CommandOptions): Promise<ExecutedMany<Result>>;
   /**
-   * Resolves once the command has a position in the leader's log, without waiting for the commit. A command sent with `feed` is outside
-   * the client session: it is not resent if the leader fails, and takes effect at most once. If it takes effect, it keeps its order
-   * among the handle's commands.
+   * Sends a command, and resolves with its position in the leader's log, `{ first, last, term }`, without waiting for the commit. A
+   * command sent with `feed` is outside the client session: it is not resent if the leader fails, and takes effect at most once. If it
+   * takes effect, it keeps its order among the handle's commands.
+   *
+   * The call rejects with `BAD_OPTION` if the group runs a service. {@link GroupHandle} lists the other errors.
    */
   feed(command: Command, options?: CallOptions): Promise<Fed>;
   /** Sends an atomic run of commands in the manner of {@link feed}, and resolves with the range of their log indices. */
@@ -380,8 +389,11 @@ export interface GroupHandle<Command, Query, Result> extends AsyncDisposable {
   /**
    * Queries the state machine. `consistency` defaults to `strong`; an invalid value rejects with `BAD_OPTION`.
    *
-   * It resolves with the `result`, the log position `at` that was read, and the staleness bound `ageMs`. A query that is an object is
-   * not copied, so it must not change until it is answered.
+   * It resolves with the `result`, the log position `at` that was read, and the staleness bound `ageMs`. A query that is an object is not
+   * copied, so it must not change until it is answered.
+   *
+   * A strong query that is not answered in time, by default within 10 seconds, rejects with `TIMEOUT`. {@link GroupHandle} lists the other
+   * errors.
    *
    * @example
    * ```ts
@@ -400,13 +412,19 @@ export interface GroupHandle<Command, Query, Result> extends AsyncDisposable {
    * method.
    */
   readBarrier?(options?: CallOptions): Promise<Cursor>;
-  /** The callback form of `execute`, for servers. `done` is never called synchronously. */
+  /**
+   * Sends a command like {@link execute}, but without a promise, for servers. `done` receives the error or the result, and is never called
+   * synchronously.
+   */
   submit(command: Command, done: Done<Executed<Result>>, options?: CommandOptions): void;
-  /** The callback form of `query`, for servers. The default consistency is `strong`. `done` is never called synchronously. */
+  /**
+   * Runs a query like {@link query}, but without a promise, for servers. The default consistency is `strong`. `done` receives the error or
+   * the answer, and is never called synchronously.
+   */
   ask(query: Query, done: Done<Answer<Result>>, options?: AskOptions): void;
   /**
-   * Closes the handle, so that further calls fail with `GROUP_CLOSED`. Resolves when its pending commands have ended. The session is then
-   * closed if a leader is reachable, and otherwise expires after an idle hour.
+   * Closes the handle, so that further commands and strong queries fail with `GROUP_CLOSED`. Resolves when its pending commands have
+   * ended. The session is then closed if a leader is reachable, and otherwise expires after an idle hour.
    */
   close(): Promise<void>;
   /**
@@ -457,8 +475,9 @@ export interface Group<Command, Query, Result> extends GroupHandle<Command, Quer
    */
   handle(): GroupHandle<Command, Query, Result>;
   /**
-   * Resolves the unknown outcome of a command that was sent on any node. `id` is the `details.id` of its error. Ask only once, because the
-   * stored result may be dropped afterwards.
+   * Determines the unknown outcome of a command that was sent on any node. `id` is the `details.id` of its error. The call resolves with
+   * `{ applied: true, results, at }`, or with `{ applied: false }` if the command was not applied and never will be. Ask only once,
+   * because the stored result may be dropped afterwards.
    *
    * If the state machine rejected the command, this rejects as the original call would have. It rejects with `REPLY_GONE` or
    * `SESSION_UNKNOWN` if the result is no longer stored, and with `OUT_OF_ORDER` if earlier commands have not arrived or no such command
@@ -467,8 +486,9 @@ export interface Group<Command, Query, Result> extends GroupHandle<Command, Quer
    */
   outcome(id: CommandId, options?: CallOptions): Promise<CommandOutcome<Result>>;
   /**
-   * Opens a client session whose commands the caller numbers from 1, with `CommandOptions.as`. The session works on every node, and expires
-   * after an idle hour.
+   * Opens a client session, and resolves with its id. The caller numbers the session's commands from 1, as in
+   * `execute(command, { as: { session, sequence } })`. The session works on every node, and expires after an idle hour. The call fails
+   * like {@link GroupHandle.execute}.
    */
   openSession(options?: SessionOptions): Promise<ClientSessionId>;
   /**
@@ -504,14 +524,17 @@ export interface Group<Command, Query, Result> extends GroupHandle<Command, Quer
    */
   readonly time: number | null;
   /**
-   * Streams operational events from this call on, until the group ends or the signal is aborted. If this node stops or is removed, even before
-   * the call, the last event is `stopped` or `removed` and has the reason. Throws `BAD_OPTION`.
+   * Streams operational events from this call on, until the group ends or the signal is aborted. If this node stops or is removed, even
+   * before the call, the last event is `stopped` or `removed` and has the reason. Invalid options throw `BAD_OPTION`.
    */
   events(options?: EventOptions): AsyncIterable<GroupEvent>;
   /**
    * Calls `read` with the state machine when exactly `index` has been applied, before any later entry is applied. If `index` is the
    * current position, the call is immediate. Rejects with `INDEX_PASSED` if a later entry has been applied. `read` must not modify the
    * state machine.
+   *
+   * The call resolves with the result of `read`, or rejects with its exception. It has no default timeout, and rejects with `TIMEOUT`
+   * after a given `timeoutMs`.
    */
   at<T>(
     index: number,
@@ -541,13 +564,15 @@ export interface SmaltiNode extends AsyncDisposable {
    * Returns the owner of a group's checkpoints on this node. A snapshot store such as `openChunks` needs it before the group is joined.
    * Pass the same options as to `join`.
    *
-   * @throws SmaltiError `BAD_OPTION`.
+   * @throws SmaltiError `BAD_OPTION` if `keys`, `group` or `namedBy` is invalid.
    */
   ownerOf(options: GroupNames): CheckpointOwner;
   /**
-   * Opens the group's log and starts taking part. Resolves once the log is open, possibly before the cluster is bootstrapped.
+   * Opens the group's log and starts taking part. Resolves with the group once the log is open, possibly before the cluster is
+   * bootstrapped. To wait for a leader, await `group.when.online()`.
    *
-   * Rejects with `PLUGIN_MISMATCH`, `BAD_OPTION` or a `STORAGE_*` code, such as `STORAGE_FOREIGN` if the log belongs to another cluster.
+   * Rejects with `PLUGIN_MISMATCH`, `BAD_OPTION` or a `STORAGE_*` code, such as `STORAGE_FOREIGN` if the log belongs to another cluster. A
+   * closed node rejects with `GROUP_CLOSED`.
    */
   join<Command, Query, Result>(
     options: JoinOptions<Command, Query, Result>,

@@ -45,22 +45,31 @@ export interface Members {
    * cluster.
    */
   list(): readonly Member[];
-  /** Adds a learner, which receives the log but counts for no quorum. A node started with `join` adds itself. */
+  /**
+   * Adds a learner, which receives the log but counts for no quorum. A node started with `join` adds itself. The call resolves with the
+   * log index of the committed configuration.
+   */
   add(member: NewMember, options?: ChangeOptions): Promise<Index>;
-  /** Makes a learner a voter, once it has caught up. */
+  /** Makes a learner a voter, once it has caught up. The call resolves with the log index of the committed configuration. */
   promote(node: string, options?: ChangeOptions): Promise<Index>;
-  /** Makes a voter a learner. The group's policy may promote it again, unless it is an observer. */
+  /**
+   * Makes a voter a learner. The group's policy may promote it again, unless it is an observer. The call resolves with the log index of
+   * the committed configuration.
+   */
   demote(node: string, options?: ChangeOptions): Promise<Index>;
-  /** Removes a member. On the removed node, the group then ends with `REMOVED`. A leader transfers leadership before it is removed. */
+  /**
+   * Removes a member. On the removed node, the group then ends with `REMOVED`. A leader transfers leadership before it is removed. The
+   * call resolves with the log index of the committed configuration.
+   */
   remove(node: string, options?: ChangeOptions): Promise<Index>;
-  /** Applies several changes atomically. */
+  /** Applies several changes atomically. The call resolves with the log index of the committed configuration. */
   change(changes: readonly MemberChange[], options?: ChangeOptions): Promise<Index>;
   /** Transfers leadership to this voter, or to the best one available. Resolves when the new leader has taken over. */
   transfer(to?: string, options?: AdminOperationOptions): Promise<void>;
   /**
    * Sets the number of voters that the group aims for, which must be odd. The autopilot promotes learners until that number is reached.
    * Lowering the number demotes no running voter, but lets voters leave without a replacement. Once a target is set, nodes of release
-   * 0.2.0 or older cannot connect.
+   * 0.2.0 or older cannot connect. The call resolves with the log index of the committed configuration.
    */
   setVoters(count: number, options?: AdminOperationOptions): Promise<Index>;
   /**

@@ -2,9 +2,9 @@ import type { Clock, Compressor, Hasher, Logger, Meter, Random, Scheduler } from
 
 /** The services that a node needs from its host. `@smalti/platform-node` implements them for Node.js. */
 export interface Platform {
-  /** Provides the monotonic time for timeouts, and the wall clock for group time. */
+  /** Provides timers, the monotonic time for timeouts, and the wall clock for group time. */
   readonly clock: Clock;
-  /** Runs timers and deferred work. */
+  /** Defers work to the end of this event loop turn, or to the next turn. */
   readonly scheduler: Scheduler;
   /** Provides the randomness for ids, nonces and election timeouts. */
   readonly random: Random;
@@ -129,7 +129,10 @@ export interface Limits {
 export interface CallOptions {
   /** Ends the call with `ABORTED`. A command that was already sent may still be applied: check the error's `outcome`. */
   readonly signal?: AbortSignal;
-  /** The timeout in milliseconds. It must be finite and at least 0, or the call fails with `BAD_OPTION`. Default 10,000. */
+  /**
+   * The timeout in milliseconds. It must be finite and at least 0, or the call fails with `BAD_OPTION`. Default 10,000, but `group.when`
+   * and `group.at` have no default timeout.
+   */
   readonly timeoutMs?: number;
 }
 

@@ -18,9 +18,9 @@ export type Reached = number | { readonly first: number; readonly last: number }
  * Invalid options cause `BAD_OPTION`: promises reject with it, and stream methods throw it.
  */
 export interface When {
-  /** Resolves when any node is the leader. */
+  /** Resolves with the leader's id as soon as this node knows a leader. */
   leaderElected(options?: CallOptions): Promise<PeerId>;
-  /** Resolves at the next change of leader, with null if there is then none. */
+  /** Resolves at the next change of leader, with the new leader's id, or with null if there is then none. */
   leaderChanged(options?: CallOptions): Promise<PeerId | null>;
   /** Resolves when this node knows `id` as the leader. */
   leaderIs(id: PeerId, options?: CallOptions): Promise<void>;
@@ -40,13 +40,13 @@ export interface When {
    * that is ephemeral or has lost its disk must first become a voter, or be a caught-up learner while every voter responds.
    */
   safe(options?: CallOptions): Promise<void>;
-  /** Resolves when the position reaches an index, or the end of a range. */
+  /** Resolves with the position's `{ index, term }` once it has reached an index, or the end of a range. */
   reaches(position: Position, index: Reached, options?: CallOptions): Promise<Cursor>;
-  /** Resolves at the next change of a position. Only `log` can move back. */
+  /** Resolves with the new `{ index, term }` at the next change of a position. Only `log` can move back. */
   changed(position: Position, options?: CallOptions): Promise<Cursor>;
-  /** Resolves the next time that a position advances. */
+  /** Resolves with the new `{ index, term }` the next time that a position advances. */
   advanced(position: Position, options?: CallOptions): Promise<Cursor>;
-  /** Resolves the next time that the log is truncated. */
+  /** Resolves with the new end of the log the next time that the log is truncated. */
   reverted(options?: CallOptions): Promise<Cursor>;
 
   /** Yields the current leader and then each change; null while none is known. */

@@ -33,7 +33,7 @@ export interface FindRunningOptions {
   readonly transport: Transport;
   /** Provides the time for timeouts. */
   readonly clock: Clock;
-  /** Provides the randomness for handshakes. */
+  /** Generates the boot nonce that this call presents to the members. */
   readonly random: Random;
   /** How long to wait for answers, in milliseconds. */
   readonly withinMs: number;

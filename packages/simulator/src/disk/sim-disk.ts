@@ -87,7 +87,7 @@ export class SimDisk implements Disk {
   readonly location: string;
   /** Returns an operation's duration in milliseconds. Replace it to simulate a slow disk. */
   latency: (operation: DiskOperation) => number;
-  /** The total size of all blocks, in bytes. Lower it to simulate a full disk. */
+  /** The number of bytes that the disk can hold. Lower it to simulate a full disk. */
   capacity: number;
   /** The current value of {@link SimDiskOptions.copyOnWrite}, which a test may change. */
   copyOnWrite: boolean;
@@ -272,12 +272,18 @@ export class SimDisk implements Disk {
     return copy;
   }
 
-  /** Opens an existing file or creates a new one, according to `mode`, and passes it to `done`. */
+  /**
+   * Opens an existing file or creates a new one, according to `mode`, and passes it to `done`. It fails with `missing` or `exists`
+   * otherwise.
+   */
   open(path: string, mode: OpenMode, done: DiskCallback<DiskFile>): void {
     this.#defaultView.open(path, mode, done);
   }
 
-  /** Creates a folder. Its name is durable after `syncDirectory` of its parent. */
+  /**
+   * Creates a folder in an existing parent, or fails with `exists` if the name is taken. Its name is durable after `syncDirectory` of its
+   * parent.
+   */
   makeDirectory(path: string, done: DiskCallback): void {
     this.#defaultView.makeDirectory(path, done);
   }
@@ -286,12 +292,12 @@ export class SimDisk implements Disk {
     this.#defaultView.list(path, done);
   }
 
-  /** Renames a file. The new name is durable after `syncDirectory`. */
+  /** Renames a file, and replaces any file at `to`. The new name is durable after `syncDirectory`. */
   rename(from: string, to: string, done: DiskCallback): void {
     this.#defaultView.rename(from, to, done);
   }
 
-  /** Removes a file's name. The removal is durable after `syncDirectory`. */
+  /** Removes a file's name, or fails with `missing`. The removal is durable after `syncDirectory`. */
   unlink(path: string, done: DiskCallback): void {
     this.#defaultView.unlink(path, done);
   }

@@ -28,7 +28,7 @@ export interface CheckpointView {
   readonly root: ChunkName | null;
   /** The number of items. */
   readonly length: number;
-  /** Looks up a key, and returns its position among the sorted items. */
+  /** Looks up a key, and returns its `rank` among the sorted items and its `value`, which is undefined for a missing key. */
   seek(key: Uint8Array): KeyPosition;
   /** Returns the items `from`, inclusive, to `to`, exclusive. Their leaves are not added to the cache, so a scan evicts nothing. */
   items(from: number, to: number): readonly SnapshotItem[];

@@ -30,9 +30,9 @@ export interface ApplyContext {
  * shape, gives an error that names the method. `apply` and `query` must also be deterministic. They may use only the state, their argument and the context: no clock,
  * randomness, environment or unspecified iteration order.
  *
- * A method or a codec that is declared `async` is refused at the start, with `PLUGIN_MISMATCH`. A later mistake in `query`, `versionFor`,
- * `grows` or a caller's codec fails that call. {@link Snapshot} lists the effects for snapshots. Any other mistake stops the node from
- * applying entries, with `MACHINE_FAILED`.
+ * If a codec or a method of this interface, other than `close`, is declared `async`, the start fails with `PLUGIN_MISMATCH`. A later
+ * mistake in `query`, `versionFor`, `grows` or a caller's codec fails that call. {@link Snapshot} lists the effects for snapshots. Any
+ * other mistake stops the node from applying entries, with `MACHINE_FAILED`.
  *
  * To change the meaning of commands or the encoding of snapshot items in a rolling upgrade:
  * 1. Raise `version` from `n` to `n + 1`. While `context.version` is at most `n`, the new code must produce exactly the same
@@ -85,7 +85,8 @@ export interface StateMachine<Command, Query, Result> {
   /**
    * The oldest supported version. The code must support every version from this one to `version`. Default: 1.
    *
-   * A running group stops needing a version once every node has a checkpoint that was taken after a newer one was activated.
+   * A running group stops needing a version once every node has a checkpoint that was taken after a newer one was activated. Older backups
+   * still need it.
    */
   readonly oldestVersion?: number;
   /** Encodes commands for the log. Encoding runs on the caller's node, before anything is sent. */
@@ -120,7 +121,8 @@ export interface StateMachine<Command, Query, Result> {
   /**
    * Applies the commands of one `executeMany`, or the one command of an `execute`, and returns one result for each, which may be a
    * `RejectCommand`. If this method exists, the runtime calls it instead of `apply`. `contexts[i]` belongs to `commands[i]`. Every replica
-   * gets the same commands together. To commit the commands of several callers at once, use `beginBatch` and `endBatch`.
+   * gets the same commands together, because with other groupings the stored results could differ between replicas. To commit the commands
+   * of several callers at once, use `beginBatch` and `endBatch`.
    */
   applyBatch?(commands: readonly Command[], contexts: readonly ApplyContext[]): (Result | Error)[];
 
@@ -275,9 +277,12 @@ export interface SnapshotItem {
 /** A state machine whose state can be captured and replaced. Checkpoints and log compaction require one. */
 export interface SnapshotStateMachine<Command, Query, Result> extends StateMachine<Command, Query, Result> {
   /**
-   * Captures the current state in O(1). Later commands must not change the snapshot, and its items must be encoded for `version`, the
-   * active state machine version. The runtime calls it right after applying the log up to a checkpoint's position. Several snapshots may
-   * be alive at once, and the runtime releases each.
+   * Captures the current state in O(1). The snapshot's items must be encoded for `version`, the active state machine version. The runtime
+   * calls it right after applying the log up to a checkpoint's position. Several snapshots may be alive at once, and the runtime releases
+   * each.
+   *
+   * **Later commands must not change the snapshot.** The runtime cannot detect such a change: the checkpoint would include those commands,
+   * and a restart would apply them twice.
    *
    * With paging and without `needsPaging`, the runtime also takes a snapshot of the initial state. If that needs more than 16 MiB, the
    * runtime reads it on demand until the group closes, so an install must not change it either.

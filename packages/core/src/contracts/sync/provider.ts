@@ -38,8 +38,8 @@ export interface SyncProvider<Machine extends AnyStateMachine, Message> {
 
   /**
    * Returns the highest index up to which this strategy no longer needs the log, or null to abstain. It must not exceed the commit index.
-   * The runtime calls it before each compaction, and never compacts further than any strategy allows. If all abstain, nothing is compacted.
-   * A result of 0 forbids compaction, and so does a throw.
+   * The runtime calls it before each compaction, and never compacts further than any strategy allows. A provider without this method
+   * abstains. If all abstain, nothing is compacted. A result of 0 forbids compaction, and so does a throw.
    */
   safeToPrunePrefix?(context: SyncProviderContext<Machine, Message>): Index | null;
 
@@ -52,7 +52,7 @@ export interface SyncProvider<Machine extends AnyStateMachine, Message> {
    * no snapshots. The runtime releases the snapshot when the strategy's next entry is applied or the group closes.
    *
    * Strategies can be added and removed while the group runs. So a provider may miss markers, and a leader that lacks the strategy never
-   * proposes what it feeds.
+   * proposes the entries that the provider feeds.
    */
   marker?(
     bytes: Uint8Array,

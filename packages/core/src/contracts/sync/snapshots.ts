@@ -20,9 +20,12 @@ export interface SnapshotView {
   manifests(): readonly Manifest[];
   /** Returns true if this node stores the chunk. */
   has(name: ChunkName): boolean;
-  /** Reads a chunk, like {@link SnapshotStore.get}. The result is null if the chunk is missing. */
+  /** Reads a chunk, like {@link SnapshotStore.get}. `done` receives null if the chunk is missing or corrupt. */
   get(name: ChunkName, done: StoreCallback<Uint8Array | null>): void;
-  /** Protects chunks from garbage collection until `untilMs`, like {@link SnapshotStore.lease}. */
+  /**
+   * Protects chunks from garbage collection until `untilMs` on the monotonic clock, like {@link SnapshotStore.lease}, and returns the
+   * lease.
+   */
   lease(root: ChunkName | null, untilMs: number): SnapshotLease;
 }
 
