@@ -59,6 +59,7 @@ const demoView = (...states: DemoNode['state'][]) => ({
 
 describe('the dashboard’s summary of a cluster', () => {
   const goes = { outcome: null } as never;
+  const fetched = { online: false, leader: 'n1', trouble: null, catchUp: { outcome: 'done' } as never };
   it.each([
     ['All 3 nodes are healthy', createView([leader, member('n2'), member('n3')])],
     ['The only node is healthy', createView([leader])],
@@ -68,6 +69,11 @@ describe('the dashboard’s summary of a cluster', () => {
       createView([leader, member('n2', null), member('n3', null)]),
     ],
     ['n3 is catching up', createView([leader, member('n2'), member('n3', { online: false, catchUp: goes })])],
+    ['n2 is catching up', createView([leader, member('n2', fetched)])],
+    [
+      'n2 is down; the cluster is still available',
+      createView([leader, member('n2', { ...fetched, leader: null })]),
+    ],
     ['The only node is healthy', createView([leader], backupsIn('good'))],
     [
       'Backups fail',

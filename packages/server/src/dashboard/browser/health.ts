@@ -38,7 +38,11 @@ export function conditionOf(view: ClusterView, { id, role, preference, report }:
   if (role === 'blank') return 'blank';
   if (report.stall != null) return 'stalled';
   if (report.catchUp !== null && report.catchUp.outcome === null) return 'catching up';
-  if (!report.online) return 'offline';
+  // After its sync session, a node is offline until it has applied the entries.
+  if (!report.online)
+    return report.catchUp?.outcome === 'done' && report.leader !== null && report.trouble === null
+      ? 'catching up'
+      : 'offline';
   return report.role === 'leader' ? 'leader' : 'follower';
 }
 
