@@ -15,7 +15,7 @@ import { STORE_PATHS } from './plugins/store-record.ts';
  * It rejects with one of these codes, or with another error of a plugin, such as `ADDRESS_IN_USE`:
  * - `BAD_OPTION`: an option is unknown or invalid.
  * - `PLUGIN_MISMATCH`: a factory failed, or opened a plugin of another kind or contract version.
- * - `STORAGE_FOREIGN`: the directory belongs to another node, or was written by another store.
+ * - `STORAGE_FOREIGN`: the directory belongs to another node or store, has an unfinished restore, or was replaced by `smalti recover`.
  * - `STORAGE_LOCKED`: another node is using the directory.
  *
  * @example
@@ -114,7 +114,15 @@ class NodeWithFactories extends Node implements ComposedNode {
   }
 
   override close(): Promise<void> {
-    this.#closePromise ??= super.close().finally(() => this.#logDirectory.release());
+    this.#closePromise ??= this.#close();
     return this.#closePromise;
+  }
+
+  async #close(): Promise<void> {
+    try {
+      await super.close();
+    } finally {
+      await this.#logDirectory.release();
+    }
   }
 }

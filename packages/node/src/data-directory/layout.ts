@@ -25,7 +25,7 @@ export const NODE_FILES = {
   /** Marks the directory of a removed member, and holds the cluster id. */
   removed: 'removed',
   /** No node starts in a directory that has this file. */
-  abandoned: 'given-up',
+  abandoned: STORE_PATHS.abandoned,
 } as const;
 
 export const NODE_FOLDERS = {
@@ -37,7 +37,7 @@ export const NODE_FOLDERS = {
   /** Holds the contents from before the last removal, including the marker file. */
   beforeRemoval: 'before-removal',
   /** A restore is unfinished while this folder exists. The log is built inside it. */
-  unfinishedRestore: 'restore-unfinished',
+  unfinishedRestore: STORE_PATHS.unfinishedRestore,
   /** File systems such as ext4 have this folder in their root. It does not belong to the node. */
   lostAndFound: 'lost+found',
 } as const;

@@ -3,6 +3,7 @@ import { type OptionNames, SmaltiError, textCodec, toNetworkId, toPeerId } from 
 import { checkOptions, checkOptionsObject, isOptionsObject } from '@smalti/core/internal';
 import type { ComposedJoinOptions, ComposeOptions } from '../api/composed-node.ts';
 import type { JoinOptions } from '../api/group.ts';
+import type { Limits, Timing } from '../api/options.ts';
 import { checkFactory, createStrategies, type FactoryKind } from './factories.ts';
 
 type AnyJoinOptions = ComposedJoinOptions<unknown, unknown, unknown>;
@@ -67,6 +68,25 @@ const CHECKPOINT_OPTIONS: OptionNames<NonNullable<AnyJoinOptions['checkpoints']>
   format: true,
   paging: true,
 };
+const TIMING_OPTIONS: OptionNames<Timing> = {
+  heartbeatMs: true,
+  electionMinMs: true,
+  electionMaxMs: true,
+  diskStallMs: true,
+  commitDelayMs: true,
+};
+const LIMIT_OPTIONS: OptionNames<Limits> = {
+  maxCommandBytes: true,
+  maxPendingBytes: true,
+  maxPending: true,
+  maxHandleBytes: true,
+  maxHandlePending: true,
+  maxAppendBytes: true,
+  maxInflightBytes: true,
+  windowBytes: true,
+  maxUncommitted: true,
+  maxUncommittedBytes: true,
+};
 
 /** Maps names that `openSmalti` and `createNode` take to those of a composed node. */
 const OTHER_NAMES = new Map([
@@ -100,12 +120,16 @@ export function toJoinOptions<C, Q, R>(options: ComposedJoinOptions<C, Q, R>): J
   checkOptions('join', options, JOIN_OPTIONS);
   const { keys, sync, checkpoints = {}, ...others } = options;
   checkOptions('checkpoints', checkpoints, CHECKPOINT_OPTIONS);
+  checkOptions('timing', others.timing ?? {}, TIMING_OPTIONS);
+  checkOptions('limits', others.limits ?? {}, LIMIT_OPTIONS);
   if (checkpoints.directory !== undefined)
     checkOption('checkpoints.directory', () => checkText(checkpoints.directory, 'data/n1/orders'));
   if (typeof others.machine !== 'object' || others.machine === null)
     throw badOption('machine', 'must be a state machine; call a definition to get one, as in guestBook()');
   if (others.peers !== undefined && !isOptionsObject(others.peers))
     throw badOption('peers', "must map ids to addresses, as in { n1: '10.0.0.1:9001' }");
+  for (const [id, address] of Object.entries(others.peers ?? {}))
+    checkOption(`peers.${id}`, () => checkText(address, '10.0.0.1:9001'));
   if (others.join !== undefined && !Array.isArray(others.join))
     throw badOption('join', "must be a list of addresses, such as ['10.0.0.1:9001']");
   if (!Array.isArray(keys) || !keys.every((key) => typeof key === 'string' || ArrayBuffer.isView(key)))

@@ -30,6 +30,12 @@ type StoreKind = keyof typeof BUILT_IN_STORES;
 type Store = LogStore | SnapshotStore;
 type Owner = Omit<StoreRecord, 'name' | 'durable'>;
 
+/** No node may start in a directory that has one of these names. */
+const REFUSALS_BY_MARKER = new Map<string, string>([
+  [STORE_PATHS.abandoned, 'smalti recover has replaced its cluster. Use the directory that this file names'],
+  [STORE_PATHS.unfinishedRestore, 'a restore into it has not finished. Run the restore again'],
+]);
+
 const DISK_FAULTS: steps.DiskFaults = {
   full: (location, cause) =>
     new SmaltiError('STORAGE_FULL', `${location}: the disk is full; free some space`, {
@@ -55,6 +61,7 @@ export class StoreDirectory {
 
   /** @throws SmaltiError `STORAGE_*`, `PLUGIN_MISMATCH`. The caller must then call `abandon`. */
   async openLog(factory: PluginFactory<LogStoreContext, LogStore>, node: PeerId): Promise<LogStore> {
+    await this.#refuseMarkers();
     const recorded = await this.#readRecord();
     // Only a store with a record may lack a lock of its own. The lock is released again, because the store may take it too.
     if (recorded !== null) {
@@ -111,9 +118,13 @@ export class StoreDirectory {
     recorded: StoreRecord | null,
   ): Promise<Opened> {
     const { disk } = context;
-    const builtIn = BUILT_IN_STORES[kind];
     const identity = await this.#run(readText(disk, steps.IDENTITY_FILE));
-    const writtenBy = recorded?.name ?? (identity?.startsWith(builtIn.identityPrefix) ? builtIn.name : null);
+    const builtIn = Object.values(BUILT_IN_STORES).find((each) => identity?.startsWith(each.identityPrefix));
+    if (builtIn !== undefined && builtIn !== BUILT_IN_STORES[kind]) {
+      const message = `${disk.location} was written by ${builtIn.name}: give plugins.${kind} a directory of its own`;
+      throw new SmaltiError('STORAGE_FOREIGN', message);
+    }
+    const writtenBy = recorded?.name ?? builtIn?.name ?? null;
     const listFiles = async () =>
       (await this.#run(steps.list(disk))).filter((name) => name.startsWith(STORE_PATHS[kind]));
     const hadFiles = (await listFiles()).length > 0;
@@ -132,8 +143,18 @@ export class StoreDirectory {
     throw new SmaltiError('STORAGE_FOREIGN', message);
   }
 
+  async #refuseMarkers(): Promise<void> {
+    const { disk } = this.#place;
+    for (const name of await this.#run(steps.list(disk))) {
+      const refusal = REFUSALS_BY_MARKER.get(name);
+      if (refusal !== undefined)
+        throw new SmaltiError('STORAGE_FOREIGN', `${disk.location} contains ${name}: ${refusal}`);
+    }
+  }
+
   #checkOwner(recorded: StoreRecord | null, owner: Owner): void {
-    if (!recorded?.durable) return;
+    // A checkpoint store may keep files without declaring `durable`, so the groups of one log never share its directory.
+    if (recorded === null || (!recorded.durable && recorded.incarnation !== owner.incarnation)) return;
     const field = (['node', 'incarnation', 'group'] as const).find((each) => recorded[each] !== owner[each]);
     if (field === undefined) return;
     const message = `${this.#place.disk.location} was written for ${field} ${recorded[field]}, not ${owner[field]}. Restore the store's files or the options that wrote them, or use an empty directory`;

@@ -6,6 +6,8 @@ export const STORE_PATHS = {
   record: 'store.json',
   lock: 'lock',
   checkpoints: 'checkpoints',
+  abandoned: 'given-up',
+  unfinishedRestore: 'restore-unfinished',
   logStore: 'log.db',
   checkpointStore: 'checkpoints.db',
 } as const;

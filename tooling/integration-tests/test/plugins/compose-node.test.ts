@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { silentLogger, toNetworkId, toPeerId } from '@smalti/core';
@@ -107,6 +107,15 @@ describe('composeNode', () => {
     await expectRefusal(node.join(groupOptions()), 'STORAGE_FOREIGN', 'written by @smalti/storage-chunks');
   });
 
+  it.each([
+    ['given-up', (path: string) => writeFileSync(path, '{}')],
+    ['restore-unfinished', (path: string) => mkdirSync(path)],
+  ])('refuses a log beside the marker %s', async (marker, create) => {
+    await (await compose()).close();
+    create(join(data, marker));
+    await expectRefusal(compose(), 'STORAGE_FOREIGN', `contains ${marker}: `);
+  });
+
   it('records a store plugin, and notices that its log is lost', async () => {
     await (await compose({ logStore: openSqlite })).close();
     for (const logStore of [smallWal, memoryStore])
@@ -160,6 +169,33 @@ describe('join of a composed node', () => {
     expect(readdirSync(join(data, 'other'))).toContain('identity');
   });
 
+  it('keeps a store that checks nothing out of the directories of the log and of another group', async () => {
+    await using node = await compose({ checkpointStore: MemorySnapshotStore });
+    await expectRefusal(
+      node.join({ ...groupOptions(), checkpoints: { directory: data } }),
+      'STORAGE_FOREIGN',
+      'a directory of its own',
+    );
+    expect(readdirSync(data)).not.toContain('store.json');
+    await node.join(groupOptions());
+    await expectRefusal(
+      node.join({ ...groupOptions(), keys: [`another ${KEY}`] }),
+      'STORAGE_FOREIGN',
+      'written for group',
+    );
+  });
+
+  it('releases both stores if the node closes during a join, and joins a closing group again', async () => {
+    const closed = await compose();
+    await Promise.all([closed.join(groupOptions()), closed.close()]);
+    await using node = await compose();
+    const first = await node.join(groupOptions());
+    await first.when.online();
+    await first.execute(book.command('sign', 'Ada'));
+    const [, second] = await Promise.all([first.close(), node.join(groupOptions())]);
+    expect((await second.query(book.query('hasSigned', 'Ada'))).result).toBe(true);
+  });
+
   it('explains mistakes before it claims a directory', async () => {
     await using node = await compose({ logStore: memoryStore });
     for (const [mistake, text] of [
@@ -168,6 +204,9 @@ describe('join of a composed node', () => {
       [{ keys: ['short'] }, 'at least 16'],
       [{ machine: book }, 'call a definition'],
       [{ sync: logReplay() }, 'must be a list'],
+      [{ limits: { windowByte: 1 } }, 'did you mean windowBytes?'],
+      [{ timing: { heartbeatMS: 1 } }, 'did you mean heartbeatMs?'],
+      [{ peers: { n1: 9001 } }, 'but is 9001'],
       [{ peers: ['n1'] }, 'ids to addresses'],
       [{ peers: { n2: 'n2' } }, 'must also list this node'],
     ] as [object, string][])
