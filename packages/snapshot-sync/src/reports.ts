@@ -15,6 +15,7 @@ export class Reports {
   readonly #rateMeter = new RateMeter();
   #lastReport = '';
   #chunksReused = 0;
+  #fetchedChunkBytes = 0;
   #peakHeldBytes = 0;
   #chunksByPeer: ReadonlyMap<PeerId, number> = new Map();
 
@@ -31,6 +32,7 @@ export class Reports {
     if (total > 0 && missingChunks.fetchedBytes >= (total - reused) * WARM_UP_SHARE)
       this.#rateMeter.record(missingChunks.fetchedBytes, cx.clock.now());
     this.#chunksReused = missingChunks.reused;
+    this.#fetchedChunkBytes = missingChunks.fetchedBytes;
     this.#peakHeldBytes = missingChunks.peakHeldBytes;
     this.#chunksByPeer = new Map(fetcher.sources);
     if (tail !== null) return;
@@ -43,6 +45,7 @@ export class Reports {
     cx.report({
       phase,
       bytesDone: done,
+      bytesFetched: this.#fetchedChunkBytes,
       bytesTotal: total === 0 ? null : total,
       partsReused: missingChunks.reused,
       peers,
@@ -60,6 +63,7 @@ export class Reports {
       ...progress,
       phase: 'replaying',
       bytesDone: before + progress.bytesDone,
+      bytesFetched: this.#fetchedChunkBytes + progress.bytesDone,
       bytesTotal: progress.bytesTotal === null ? null : before + progress.bytesTotal,
       partsReused: this.#chunksReused,
       sources,

@@ -50,7 +50,10 @@ it('writes only the rows that differ in a restart and in a catch-up, and all if 
   expect(await restart(960)).toBe(12);
   expect(cluster.node('n3').group.status().sync?.totals.done).toBe(1);
   const { last, totals } = cluster.node('n3').group.status().sync ?? {};
-  expect(last).toEqual({ strategy: 'snapshot-sync', bytes: totals?.bytes });
+  expect(last?.strategy).toBe('snapshot-sync');
+  // Only the totals include the chunks that the node already had.
+  expect(last?.bytes).toBeGreaterThan(0);
+  expect(last?.bytes).toBeLessThan(totals?.bytes ?? 0);
 
   await cluster.node('n3').close();
   writeFileSync(join(home, 'n3', 'shop.db'), 'no database');

@@ -25,11 +25,14 @@ export interface SyncStatus {
   /**
    * The last catch-up since the group was joined, or undefined before the first. A session that failed does not count. One that was
    * stopped because the node did not need it any more counts if it had fetched something.
+   *
+   * The entries that `snapshot-sync` replays after its checkpoint count as its own. If the node is still too far behind afterwards, another
+   * catch-up follows and replaces this one.
    */
   readonly last?: {
     /** The strategy that fetched the data. With `autoSync`, it is the chosen one. */
     readonly strategy: string;
-    /** The bytes that the strategy reported fetching. */
+    /** The bytes that the strategy fetched, uncompressed. Chunks that this node already had do not count. */
     readonly bytes: number;
   };
   /** The last strategy's error, once all strategies have failed. It is cleared when the gap in the log is closed or a new gap opens. */
@@ -45,7 +48,7 @@ export interface SyncTotals {
   readonly failed: number;
   /** The number of entries that sessions have durably appended. */
   readonly entries: number;
-  /** The bytes that sessions reported fetching. */
+  /** The bytes that sessions reported as done, including chunks that this node already had. */
   readonly bytes: number;
   /** The number of entries or chunks that sync sessions reported as received and accepted, by source peer. */
   readonly bySource: Readonly<Record<PeerId, number>>;

@@ -233,7 +233,8 @@ export class HostedSession {
   }
 
   get fetched(): NonNullable<SyncStatus['last']> {
-    return { strategy: this.#chosenStrategy ?? this.strategy, bytes: this.#progress?.bytesDone ?? 0 };
+    const bytes = this.#progress?.bytesFetched ?? this.#progress?.bytesDone ?? 0;
+    return { strategy: this.#chosenStrategy ?? this.strategy, bytes };
   }
 
   get strategy(): string {

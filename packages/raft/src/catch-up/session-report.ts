@@ -12,7 +12,15 @@ const MAX_PHASE_LENGTH = 64;
 export function checkedReport(strategy: string, progress: SyncProgress): SyncProgress {
   const { phase, bytesDone, bytesTotal, partsReused, peers, sources, remainingMs, mostHeldBytes } =
     progress ?? {};
-  const counts = [bytesDone, bytesTotal ?? 0, partsReused, remainingMs ?? 0, mostHeldBytes ?? 0];
+  const bytesFetched = progress?.bytesFetched;
+  const counts = [
+    bytesDone,
+    bytesFetched ?? 0,
+    bytesTotal ?? 0,
+    partsReused,
+    remainingMs ?? 0,
+    mostHeldBytes ?? 0,
+  ];
   const named: readonly PeerId[] = Array.isArray(peers) ? [...peers] : [];
   const legal =
     typeof phase === 'string' &&
@@ -28,6 +36,7 @@ export function checkedReport(strategy: string, progress: SyncProgress): SyncPro
     phase: phase.slice(0, MAX_PHASE_LENGTH),
     bytesDone,
     bytesTotal: bytesTotal ?? null,
+    ...(bytesFetched === undefined ? {} : { bytesFetched }),
     partsReused,
     peers: Object.freeze(named),
     sources: new Map(sources),

@@ -121,6 +121,8 @@ export interface SyncProgress {
   readonly bytesDone: number;
   /** Null while it is not known. */
   readonly bytesTotal: number | null;
+  /** The bytes that the session has fetched. Set it if `bytesDone` includes data that this node already had. Default: `bytesDone`. */
+  readonly bytesFetched?: number;
   /** The number of chunks that this node already had. A subtree that is skipped as a whole counts as one. */
   readonly partsReused: number;
   /** The peers that the session is currently fetching from. */
