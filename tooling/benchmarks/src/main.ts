@@ -62,16 +62,13 @@ function describeMissingPrograms(rows: readonly Row[]): string[] {
   return [...new Set(lacking)];
 }
 
-/** Replaces the figures of these rows, unless a failure has left a test case without Smalti's result, to which the ratios refer. */
-function writeFiguresToPage(rows: readonly Row[], measured: readonly PublishedResult[]): void {
-  const incomplete = rows.filter(({ contenders }, i) =>
-    measured[i]?.lines.some(({ systems }) => systems[0]?.name !== contenders[0]?.name),
-  );
-  if (incomplete.length > 0) {
-    print(`\nnot written, because Smalti has no result in ${incomplete.map(({ name }) => name).join(', ')}`);
+/** Replaces the row's figures, unless a failure has left a test case without Smalti's result, to which the ratios refer. */
+function writeFiguresToPage({ name, contenders }: Row, measured: PublishedResult): void {
+  if (measured.lines.some(({ systems }) => systems[0]?.name !== contenders[0]?.name)) {
+    print(`not written, because Smalti has no result in ${name}`);
     return;
   }
-  for (const [path, text] of renderFiles(mergeResults(ROW_NAMES, readPublishedResults(), measured))) {
+  for (const [path, text] of renderFiles(mergeResults(ROW_NAMES, readPublishedResults(), [measured]))) {
     writeFileSync(path, text);
     print(`written: ${path}`);
   }
@@ -90,7 +87,6 @@ async function run(options: BenchOptions): Promise<void> {
   for (const line of skipped) print(line);
   if (options.write && skipped.length > 0)
     throw new UsageExit(2, 'bench: --write needs every system of the rows that it replaces\n');
-  const results: PublishedResult[] = [];
   for (const row of rows) {
     const began = performance.now();
     const { result, failures } = await runRow(row, options.rounds, options.tiny ? TINY : FULL, progress);
@@ -100,9 +96,8 @@ async function run(options: BenchOptions): Promise<void> {
     for (const doubt of [...listCaveats(result), ...describeLeftOut(result)]) print(`  ${doubt}`);
     for (const failure of failures) print(`  failed: ${failure}`);
     if (failures.length > 0) process.exitCode = 1;
-    results.push({ ...result, machine });
+    if (options.write) writeFiguresToPage(row, { ...result, machine });
   }
-  if (options.write) writeFiguresToPage(rows, results);
 }
 
 async function printCosts(options: BenchOptions): Promise<void> {

@@ -119,7 +119,7 @@ function buildCommand(rows: readonly string[], defaults: readonly string[]): Com
     .option('--tiny', 'a smoke test that takes seconds; its figures are meaningless')
     .option(
       '--write',
-      'at the end, replace the measured rows in docs/reference/benchmarks.md, its chart and the README',
+      'after each row, replace its figures in docs/reference/benchmarks.md, its chart and the README',
     )
     .allowExcessArguments(false)
     .addHelpText(

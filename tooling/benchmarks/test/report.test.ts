@@ -206,6 +206,26 @@ describe('the page', () => {
     expect(() => withWriteRatios('# Smalti', [writes])).toThrow('has no place for figures');
   });
 
+  test.each([false, true])(
+    'has no ratio if a version has no usable round (nor the other: %s)',
+    (isOtherLeftOut) => {
+      const round = (isLeftOut: boolean) => [new Map([['line', measured(100, { isLeftOut })]])];
+      const rounds = {
+        smalti: round(false),
+        'etcd 3.4.23': round(true),
+        'etcd 3.5.16': round(isOtherLeftOut),
+      };
+      const join = summarizeRounds(
+        { ...row('ms', ...Object.keys(rounds).map((name) => contender(name))), name: 'join-link' },
+        new Map(Object.entries(rounds)),
+        0,
+      );
+      expect(withFigures(OLD_PAGE, [{ ...join, ...origin }])).toContain(
+        'JSON | line | etcd 3.4.23 (2022) | unknown: every round was left out |\n\n',
+      );
+    },
+  );
+
   test('shows only benchmarks that exist', () => {
     const names = allRows([{ name: 'smalti', about: '', root: '.' }]).map(({ name }) => name);
     expect(names).toEqual(expect.arrayContaining([...PUBLISHED_ROWS]));

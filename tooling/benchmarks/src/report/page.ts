@@ -67,10 +67,17 @@ function ratioRows(result: Result): string[] {
   const comparison = PUBLISHED_COMPARISONS[result.name];
   if (comparison == null) return [];
   const { workload, peer } = comparison;
-  return listHeadlines(result).map(
-    ({ line, fastest, ratio }, i) =>
-      `| ${i === 0 ? workload : ''} | ${line} | ${withYear(fastest)} | ${describeFaster('Smalti', peer, ratio)} |`,
-  );
+  const headlines = listHeadlines(result);
+  const rows = result.lines.flatMap(({ line, systems, leftOut = {} }) => {
+    // A version without a usable round may be the faster one, so the other version must not stand in for it.
+    const unmeasured = Object.keys(leftOut).find((system) => !systems.some(({ name }) => name === system));
+    if (unmeasured !== undefined)
+      return `${line} | ${withYear(unmeasured)} | unknown: every round was left out`;
+    const headline = headlines.find((each) => each.line === line);
+    if (headline === undefined) return [];
+    return `${line} | ${withYear(headline.fastest)} | ${describeFaster('Smalti', peer, headline.ratio)}`;
+  });
+  return rows.map((cells, i) => `| ${i === 0 ? workload : ''} | ${cells} |`);
 }
 
 const README_SENTENCE = /Write throughput is [^:]+ with a single connection/;
