@@ -208,10 +208,12 @@ export class Driver implements Consensus {
   }
 
   get clock(): ClockStatus {
-    if (!this.#engine.knowsTime(this.#clock.now())) return { groupTime: null, aheadMs: null };
-    const { groupTime } = this;
+    const now = this.#clock.now();
+    if (!this.#engine.knowsTime(now)) return { groupTime: null, aheadMs: null };
+    const wall = this.#clock.wallNow();
+    const groupTime = this.#engine.groupTime(now, wall);
     const leadMs = this.#port.calendarLead?.() ?? 0;
-    const aheadMs = Math.floor(this.#clock.wallNow()) - (groupTime - leadMs);
+    const aheadMs = Math.floor(wall) - (groupTime - leadMs);
     return leadMs === 0 ? { groupTime, aheadMs } : { groupTime, aheadMs, leadMs };
   }
 
@@ -410,7 +412,10 @@ export class Driver implements Consensus {
   /** Sets the timer for the engine's next deadline. Called at the end of each event loop turn. */
   armTimer(): void {
     if (this.#closed) return;
-    const at = this.#keepalives.wakeTime(this.#engine.nextDeadline());
+    const deadline = this.#engine.nextDeadline();
+    // The wake time is never before the deadline, and computing it reads the clock.
+    if (this.#timer !== null && deadline >= this.#timerAt) return;
+    const at = this.#keepalives.wakeTime(deadline);
     if (this.#timer !== null && at >= this.#timerAt) return;
     this.#timer?.cancel();
     this.#timerAt = at;

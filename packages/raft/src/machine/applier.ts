@@ -253,7 +253,7 @@ export class Applier {
         return;
       }
       if (!this.#applyAll(entries, isHeld)) return;
-      if (this.#clock.now() - began > SLICE_MS && this.#lastApplied.index < this.#targetIndex) {
+      if (this.#lastApplied.index < this.#targetIndex && this.#clock.now() - began > SLICE_MS) {
         this.#continueNextTurn();
         return;
       }
