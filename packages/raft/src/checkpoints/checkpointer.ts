@@ -450,6 +450,11 @@ export class Checkpointer {
     return this.#checkpointsInLog.format;
   }
 
+  /** The reason why the state is in quarantine, or null. */
+  get quarantineMessage(): string | null {
+    return this.#quarantine.reason?.message ?? null;
+  }
+
   /** True while the state is in quarantine. */
   get isQuarantined(): boolean {
     return this.#quarantine.reason !== null;
@@ -514,7 +519,7 @@ export class Checkpointer {
       })),
       ...(requested === 0 ? {} : { requested }),
       pruned: this.#pruner.prunedThrough,
-      diverged: this.#quarantine.reason?.message ?? null,
+      diverged: this.quarantineMessage,
       ...(divergenceAlarm === null ? {} : { divergenceAlarm }),
       ...(this.pager === null ? {} : { paging: this.pager.status() }),
     };

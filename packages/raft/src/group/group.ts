@@ -36,10 +36,18 @@ import { checkedId, type RequestKind, type Settle } from '../calls/request.ts';
 import { eventStream } from '../status/events.ts';
 import { GroupWhen } from '../status/when.ts';
 import type { GroupRuntime } from './runtime.ts';
-import { collectStatus } from './status.ts';
+import { type BriefStatus, collectBriefStatus, collectStatus } from './status.ts';
 
 /** The error codes that mean that a command's outcome is known, although it has no result. */
 const KNOWN_OUTCOME_CODES: ReadonlySet<ErrorCode> = new Set(['REJECTED', 'COMMAND_SKIPPED', 'REPLY_GONE']);
+
+const runtimeByGroup = new WeakMap<object, GroupRuntime>();
+
+/** Returns a few fields of `group.status()`, without building the others. A wrapper around a group is asked for its whole status. */
+export function readBriefStatus(group: { status(): GroupStatus }): BriefStatus {
+  const runtime = runtimeByGroup.get(group);
+  return runtime === undefined ? group.status() : collectBriefStatus(runtime);
+}
 
 /** The public API of a group. */
 export class GroupFacade<Command, Query, Result>
@@ -56,6 +64,7 @@ export class GroupFacade<Command, Query, Result>
   constructor(runtime: GroupRuntime, clock: Clock, onClosed: (closing: Promise<void>) => void) {
     super(runtime);
     this.#runtime = runtime;
+    runtimeByGroup.set(this, runtime);
     this.#clock = clock;
     this.#onClosing = onClosed;
     this.checkpoints = {

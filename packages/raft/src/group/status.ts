@@ -9,6 +9,22 @@ import type { EngineView } from '../engine/view.ts';
 import { describeStall } from '../status/stall-detector.ts';
 import type { GroupComponents } from './components.ts';
 
+/** The fields of a {@link GroupStatus} that a server reads for every frame to a client. */
+export interface BriefStatus extends Pick<GroupStatus, 'applied' | 'stall'> {
+  readonly machineVersion: { readonly inForce: number };
+  readonly checkpoints: { readonly diverged: string | null } | null;
+}
+
+export function collectBriefStatus(group: GroupComponents): Required<BriefStatus> {
+  const { health, replica } = group;
+  return {
+    applied: group.applied(),
+    stall: health.isEnded ? null : (replica?.stallDetector.stall ?? null),
+    machineVersion: { inForce: replica?.applier.version.current ?? 1 },
+    checkpoints: replica?.checkpoints == null ? null : { diverged: replica.checkpoints.quarantineMessage },
+  };
+}
+
 export function collectStatus(group: GroupComponents): GroupStatus {
   const { self, options, health, commands, reads, bonds, memory, ownCluster, replica, sync } = group;
   const { log, boot, machine, platform } = options;
@@ -20,6 +36,7 @@ export function collectStatus(group: GroupComponents): GroupStatus {
   const versionBlockers = (replica?.versionBlockers() ?? []).map(memberId);
   const settingsBlockers = group.membership.settingsBlockers().map(memberId);
   const role = view !== null && isOver ? 'follower' : view?.role;
+  const brief = collectBriefStatus(group);
   return {
     id: memberId(self),
     incarnation: memberIncarnation(self),
@@ -30,7 +47,7 @@ export function collectStatus(group: GroupComponents): GroupStatus {
     term: view?.term ?? log.hardState.term,
     leader: leader === null ? null : memberId(leader),
     committed: group.nodeState.position('committed'),
-    applied: group.applied(),
+    applied: brief.applied,
     log: { first: (log.base.index + 1) as Index, last: view?.last.index ?? ORIGIN.index, bytes: log.bytes },
     members:
       view === null
@@ -52,7 +69,7 @@ export function collectStatus(group: GroupComponents): GroupStatus {
     ...(settingsBlockers.length === 0 ? {} : { settingsBlockedBy: settingsBlockers }),
     unsafe: group.nodeState.online ? group.membership.readiness.reason : null,
     trouble: describeTrouble(group, machineFailure),
-    stall: health.isEnded ? null : (replica?.stallDetector.stall ?? null),
+    stall: brief.stall,
     doubt: view?.doubt ?? log.hardState.doubt,
     ageMs: group.ageMs(),
     clock: replica?.driver.clock ?? { groupTime: null, aheadMs: null },
@@ -60,7 +77,7 @@ export function collectStatus(group: GroupComponents): GroupStatus {
     sync: sync?.status() ?? null,
     checkpoints: replica?.checkpoints?.status() ?? null,
     machineVersion: {
-      inForce: replica?.applier.version.current ?? 1,
+      inForce: brief.machineVersion.inForce,
       newest: versionsOf(machine).newest,
       ...(versionBlockers.length === 0 ? {} : { blockedBy: versionBlockers }),
     },

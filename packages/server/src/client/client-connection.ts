@@ -17,6 +17,7 @@ import { ANY_SERVICE } from '@smalti/core/internal';
 import { Fifo } from '@smalti/keyspace';
 import { catchUpHint, usesKeyspace, whyNotServing } from '@smalti/node/internal';
 import type { GroupStatus } from '@smalti/raft';
+import { readBriefStatus } from '@smalti/raft/internal';
 import { transferMs } from '../shares/costs.ts';
 import { hideException } from '../shares/holder-privacy.ts';
 import type { Tenant } from '../shares/tenant.ts';
@@ -232,7 +233,7 @@ export class ClientConnection implements Outbox {
   }
 
   get #appliedIndex(): number {
-    return this.#context.group.status().applied.index;
+    return readBriefStatus(this.#context.group).applied.index;
   }
 
   #release(): void {
@@ -415,7 +416,7 @@ export class ClientConnection implements Outbox {
     const reason = this.#calls.isFilling ? null : this.#endReason;
     if (reason !== null) replies.push({ closing: toWireFailure(reason) });
     if (isContinued && !isHeldUp && replies.length + caughtUp.length === 0) return;
-    const status = group.status();
+    const status = readBriefStatus(group);
     const frame = {
       replies,
       caughtUp,
@@ -424,7 +425,8 @@ export class ClientConnection implements Outbox {
       leadMs: usesKeyspace(service) ? service.machine.leadMs : 0,
       // Clients up to release 0.5.0 know only this field, and reconnect for as long as it is false.
       online:
-        whyNotServing(service.online, status.stall) === null || (service.online && !hasHealthyPeer(status)),
+        whyNotServing(service.online, status.stall) === null ||
+        (service.online && !hasHealthyPeer(group.status())),
       stalled: status.stall != null,
       machineVersion: status.machineVersion.inForce,
       diverged: status.checkpoints?.diverged != null,

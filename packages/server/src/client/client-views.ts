@@ -30,6 +30,7 @@ import {
 } from '@smalti/keyspace';
 import type { JobPage } from '@smalti/keyspace/wire';
 import { gatewayOf, usesKeyspace, workerCountsOf } from '@smalti/node/internal';
+import { readBriefStatus } from '@smalti/raft/internal';
 import { UNKNOWN_JOB_MS } from '../shares/costs.ts';
 import type { Tenant } from '../shares/tenant.ts';
 import { unfinishedReadsOf } from '../shares/unfinished-reads.ts';
@@ -153,7 +154,7 @@ export class ClientViews {
   answerQuery(id: number, query: KvQuery, { conditions, paged }: Read): void {
     this.#runOrFail(id, () => {
       const machine = this.#machine;
-      const { index, term } = this.#context.group.status().applied;
+      const { index, term } = readBriefStatus(this.#context.group).applied;
       const taken = conditions ? encodePlain(conditionsOn(query, machine)) : null;
       const pages = new PagedResult(paged ? this.#read(query) : this.#query(query), index);
       const { part, bytes } = pages.next();
@@ -323,7 +324,7 @@ export class ClientViews {
   }
 
   #appliedIndex(): number {
-    return this.#context.group.status().applied.index;
+    return readBriefStatus(this.#context.group).applied.index;
   }
 
   #openFeed(id: number, follow: Follow): Subscription {

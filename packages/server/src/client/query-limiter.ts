@@ -9,6 +9,7 @@ import {
 } from '@smalti/core/internal';
 import { checkedMachineOf, type NodeService, usesKeyspace } from '@smalti/node/internal';
 import type { Group } from '@smalti/raft';
+import { readBriefStatus } from '@smalti/raft/internal';
 
 /** Clients up to release 0.5.0 wait about this long for a silent node, so the default ends no query that they could rely on. */
 const DEFAULT_QUERY_LIMIT_MS = 2_000;
@@ -128,7 +129,7 @@ export class QueryLimiter {
   /** Runs the first queries. They are settled outside the watchdog, whose termination would leave a connection half updated. */
   #runRound(queries: readonly DueQuery[], ask: RunQuery): void {
     const { clock, group } = this.#deps;
-    const at = group.status().applied;
+    const at = readBriefStatus(group).applied;
     const attempts: Attempt[] = [];
     const endsAt = clock.now() + ROUND_MS;
     const work = (): void => {

@@ -1,6 +1,6 @@
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { DISK_STALL } from '../support/fake-group.ts';
-import { member, RawClient, testEndpoint, useMember } from './test-endpoint.ts';
+import { member, outcomeOf, RawClient, set, testEndpoint, useMember } from './test-endpoint.ts';
 
 useMember();
 
@@ -35,3 +35,15 @@ it.each([
     expect(client.health).toEqual({ online, stalled: true });
   },
 );
+
+it('a healthy node answers calls without building its whole status', async () => {
+  const client = await RawClient.connect();
+  await client.openSession();
+  await client.call(set('first'));
+  const status = vi.spyOn(member.group, 'status');
+  onTestFinished(() => status.mockRestore());
+  expect(outcomeOf(await client.call(set('second')))).toBe('ok');
+  expect(outcomeOf(await client.call({ op: 'get', key: 'second' }))).toBe('ok');
+  expect(status).not.toHaveBeenCalled();
+  expect(client).toMatchObject({ health: { online: true, stalled: false }, diverged: false });
+});
