@@ -25,8 +25,8 @@ export interface CollectionsPlatform {
 }
 
 /**
- * Returns the typed API for a group that the program has joined itself with `createNode`. `machine` must be the `KvMachine` that the
- * program joined with. Most programs use `openSmalti` instead.
+ * Returns the typed API for a group that the program has joined itself with `composeNode` or `createNode`. Create `machine` with
+ * `new KvMachine()` from `@smalti/keyspace`, and join with the same instance. Most programs use `openSmalti` instead.
  *
  * Stored schedules fire, and unneeded results of batches are dropped, while the leader is a process that has made this call. So make
  * it on every voter.

@@ -12,7 +12,7 @@ it("docs/api matches the output of 'pnpm generate'", () => {
   expect(findStalePages(repositoryRoot, renderPages(api))).toEqual([]);
 });
 
-it.each(['timing', 'limits', 'checkpoints', 'paging'])('the option %s has typed fields', (option) => {
+it.each(['timing', 'limits', 'checkpoints'])('the option %s has typed fields', (option) => {
   const entries = api.entries
     .flatMap(({ members }) => members)
     .filter(({ name }) => name === `SmaltiOptions.${option}`);

@@ -585,7 +585,7 @@ export const SETTINGS = {
       ts: "boolean | Section<'paging'>",
     },
     defaultText: 'false',
-    help: 'Makes a custom state machine read its checkpoint on demand, so that the state may exceed memory. Give `true`, or the limits.',
+    help: 'Makes a custom state machine read its checkpoint on demand, so that the state may exceed memory. Give `true`, or the limits `cacheBytes` and `overlayBytes` of `PagingOptions`.',
   },
   machine: {
     fileKey: 'machine',
@@ -659,12 +659,7 @@ export type SettingValues = {
 
 /** A section of settings, such as `timing`, in the form that a program passes. Sizes and durations may be strings with a unit. */
 export type Section<Key extends SettingKey> = {
-  // The released type of `paging` accepts a field that is null, which counts as not given.
-  readonly [Field in keyof NonNullable<Parsed<Key>>]?:
-    | number
-    | string
-    | undefined
-    | (Key extends 'paging' ? null : never);
+  readonly [Field in keyof Parsed<Key>]?: number | string | undefined;
 };
 
 export const SETTING_ROWS = Object.entries(SETTINGS) as readonly (readonly [SettingKey, Setting])[];

@@ -1,4 +1,6 @@
-import { describe, expect, it } from 'vitest';
+import type { PagingOptions } from '@smalti/raft';
+import { describe, expect, expectTypeOf, it } from 'vitest';
+import type { MemberOptions } from '../../src/embedded/generated/options.ts';
 import { memberSettings, parseKeys } from '../../src/embedded/member-options.ts';
 
 const common = { data: 'data', listen: '10.0.0.1:9001', key: 'k'.repeat(32) };
@@ -152,4 +154,10 @@ describe('a key that was read from a file', () => {
   ])('is unchanged if it is %s', (_, key) => {
     expect(parseKeys({ ...common, key }).keys).toEqual([key]);
   });
+});
+
+it('the type of paging accepts strings, and can be passed on to a group, as in 0.5.0', () => {
+  type Paging = Exclude<MemberOptions['paging'], boolean | undefined>;
+  expectTypeOf<Paging>().toExtend<PagingOptions>();
+  expectTypeOf<{ cacheBytes: string; overlayBytes: null }>().toExtend<Paging>();
 });

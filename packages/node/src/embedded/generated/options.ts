@@ -66,7 +66,7 @@ export interface MemberOptions extends ServerOptions {
   readonly limits?: Section<'limits'>;
   /** When checkpoints are taken, and how fast they are written. */
   readonly checkpoints?: Section<'checkpoints'>;
-  /** Makes a custom state machine read its checkpoint on demand, so that the state may exceed memory. Give `true`, or the limits. Default: false. */
+  /** Makes a custom state machine read its checkpoint on demand, so that the state may exceed memory. Give `true`, or the limits `cacheBytes` and `overlayBytes` of `PagingOptions`. Default: false. */
   readonly paging?: boolean | Section<'paging'>;
   /** A custom state machine: the result of `defineService` or `defineMachine`, a function that returns a new `StateMachine`, or an object whose `open` does. Default: the built-in keyspace. */
   readonly machine?: MachineFactory | MachineOpener;
