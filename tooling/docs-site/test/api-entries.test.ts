@@ -14,10 +14,14 @@ const SOURCE = `
 interface Base {
   /** Closes the handle. */
   close(): void;
+  /** Calls its own {@link close}. */
+  dispose(): void;
   /** @throws Error always. */
   onlyThrows(): void;
 }
 interface Handle extends Base {
+  /** Calls the inherited {@link close}. */
+  end(): void;
   send(options?: {
     /** The number of attempts. */
     attempts?: number;
@@ -38,7 +42,14 @@ export type Plugins = { [Kind in keyof typeof KINDS]?: string };
  * @throws Error if it is open.
  */
 export declare function open(options: OpenOptions): Handle;
-/** Works like open. */
+/** Closes with a reason. */
+export declare function close(options: {
+  /** The reason. */
+  reason: string;
+}): void;
+/** Closes all handles. */
+export declare function close(): void;
+/** Undoes {@link close}. */
 export const reopen = open as typeof open;
 interface Sizes {
   /** The first size. */
@@ -53,6 +64,9 @@ export interface SizeOptions {
   picked: Pick<Sizes, 'first' | 'second'>;
   /** This field has none. */
   record: Record<'undeclared', number>;
+}
+export interface Report {
+  totals: { bytesReceivedFromAllPeers: number; bytesSentToAllPeers: number; millisecondsSpentWaitingForPeers: number };
 }
 export function bare(): void {}
 function hidden(): void {}
@@ -83,9 +97,19 @@ it.each([
   ['a sorted union', 'unrelated: "first" | "second" | null'],
   ['a function with the type of another', '`reopen: typeof open` (see [`open`](#open))'],
   ['links', 'until [`Handle.close`](#baseclose). See [locks](../guides/locks.md#fencing).'],
+  ['a bare link to a member', 'its own [`close`](#baseclose)'],
+  ['a bare link to an inherited member', 'the inherited [`close`](#baseclose)'],
+  ['a bare link to a function', 'Undoes [`close`](#close)'],
+  ['the ordinary overload first', '## close\n\n```typescript\nclose(): void'],
+  ['an option with its overload', 'Closes with a reason.\n\n- `options.reason`: The reason.'],
+  ['a long object type on several lines', '```typescript\ntotals: {\n  bytesReceivedFromAllPeers: number;\n'],
   ['parameters and errors', '- `options`: the settings.\n\n**Throws** Error if it is open.'],
 ])('a page shows %s', (_, text) => {
   expect(page).toContain(text);
+});
+
+it('the index lists an object whose type is not exported', () => {
+  expect(pages.get('docs/api/README.md')).toContain('[`Handle`](group.md#interface-handle)');
 });
 
 it('deprecated re-exports and internal entry points get no entries', () => {

@@ -1,6 +1,12 @@
 /** Renders the entries as Markdown pages, which read the same in the repository, in a package and on the site. */
 import { anchorsOf } from '@smalti/repo-checks';
-import { type CommentDisplayPart, type CommentTag, Reflection, ReflectionKind } from 'typedoc';
+import {
+  type CommentDisplayPart,
+  type CommentTag,
+  Reflection,
+  ReflectionKind,
+  type SignatureReflection,
+} from 'typedoc';
 import { type Api, type Entry, partsOf, withMembers } from './entries.ts';
 import { formatDeclaration, formatSignature, formatType, keywordOf } from './signatures.ts';
 import { API_FOLDER, API_INDEX, findSubject, SUBJECTS, type Subject } from './subjects.ts';
@@ -54,6 +60,13 @@ function compareEntries(a: Entry, b: Entry): number {
   return rank(a) - rank(b) || a.name.localeCompare(b.name, 'en') || a.path.localeCompare(b.path, 'en');
 }
 
+/** Puts the overload with the fewest required arguments first. The sources must often declare that ordinary form last. */
+function compareOverloads(a: SignatureReflection, b: SignatureReflection): number {
+  const required = ({ parameters = [] }: SignatureReflection): number =>
+    parameters.filter(({ flags }) => !flags.isOptional).length;
+  return required(a) - required(b);
+}
+
 /** The keyword keeps the anchor of the type `GroupStatus` apart from that of the method `Group.status`. */
 function headingOf({ name, reflection }: Entry): string {
   return `${keywordOf(reflection) ?? ''} ${name}`.trim();
@@ -88,9 +101,7 @@ class PageWriter {
     const sections = pages.flatMap(([{ file, title }, entries]) => [
       `## ${title}`,
       `See [${file}](${file}).`,
-      this.#contents(
-        entries.filter((each) => each.exports.length > 0 && categoryOf(each) !== 'Other types and constants'),
-      ),
+      this.#contents(entries.filter((each) => categoryOf(each) !== 'Other types and constants')),
     ]);
     const introduction =
       'These pages give the signature and the doc comment of each public function, method and option of the library, the client, the toolkit and the test cluster. The [guides](../README.md) teach by example.';
@@ -139,37 +150,44 @@ class PageWriter {
     const variants =
       type?.type === 'union'
         ? type.types.map(
-            (each, i) => [formatType(each), this.#text(type.elementSummaries?.[i] ?? [])] as const,
+            (each, i) =>
+              [formatType(each), this.#text(type.elementSummaries?.[i] ?? [], reflection)] as const,
           )
         : [];
-    const fields = partsOf(reflection).fields.map(
-      ({ name, reflection: field }) =>
-        [
-          name,
-          paragraphs(...[field, ...(field.signatures ?? [])].map((each) => this.#comment(each))),
-        ] as const,
-    );
     const details = [
       this.#comment(reflection),
-      ...signatures.flatMap((each) => [codeBlock(formatSignature(each)), this.#comment(each)]),
-      describedList([...variants, ...fields]),
+      ...signatures
+        .toSorted(compareOverloads)
+        .flatMap((each) => [codeBlock(formatSignature(each)), this.#comment(each, this.#fields(each))]),
+      describedList([...variants, ...(signatures.length === 0 ? this.#fields(reflection) : [])]),
     ];
     if (signatures.length > 0) return paragraphs(...details, labelled('Types', types));
     const declaration = formatDeclaration(reflection);
-    if (keywordOf(reflection) === undefined)
+    const isValue = keywordOf(reflection) === undefined;
+    const fields = isValue ? labelled('Fields', this.#memberLinks(this.#api.fieldsOf(entry))) : '';
+    if (isValue && !declaration.includes('\n'))
       return paragraphs(
         code(declaration) + (types.length === 0 ? '' : ` (see ${types.join(', ')})`),
         ...details,
-        labelled('Fields', this.#memberLinks(this.#api.fieldsOf(entry))),
+        fields,
       );
     return paragraphs(
       declaration === headingOf(entry) ? '' : codeBlock(declaration),
       ...details,
+      fields,
       labelled('Types', types),
     );
   }
 
-  #comment(reflection: Reflection): string {
+  /** Returns the names and comments of the fields of inline object types. */
+  #fields(reflection: Reflection): [string, string][] {
+    return partsOf(reflection).fields.map(({ name, reflection: field }) => [
+      name,
+      paragraphs(...[field, ...(field.signatures ?? [])].map((each) => this.#comment(each))),
+    ]);
+  }
+
+  #comment(reflection: Reflection, fields: readonly [string, string][] = []): string {
     const parameters: [string, string][] = [];
     reflection.traverse((child) => {
       if (child.kindOf(ReflectionKind.Parameter | ReflectionKind.TypeParameter))
@@ -177,7 +195,11 @@ class PageWriter {
       return true;
     });
     const { summary = [], blockTags = [] } = reflection.comment ?? {};
-    const own = [this.#text(summary), describedList(parameters), ...blockTags.map((tag) => this.#tag(tag))];
+    const own = [
+      this.#text(summary, reflection),
+      describedList([...parameters, ...fields]),
+      ...blockTags.map((tag) => this.#tag(tag, reflection)),
+    ];
     if (!reflection.isDeclaration()) return paragraphs(...own);
     // TypeDoc moves the comment of a getter, and the tags of a function type, to their signatures.
     const { getSignature, type } = reflection;
@@ -185,27 +207,38 @@ class PageWriter {
     return paragraphs(...new Set([...own, ...inner.map((each) => (each ? this.#comment(each) : ''))]));
   }
 
-  #tag({ tag, name, content }: CommentTag): string {
-    const text = this.#text(content);
+  #tag({ tag, name, content }: CommentTag, scope: Reflection): string {
+    const text = this.#text(content, scope);
     if (tag === '@example') return paragraphs('**Example**', text);
     if (tag === '@param') return describedList([[name ?? '', text]]);
     const label = tag.charAt(1).toUpperCase() + tag.slice(2).replace(/Value$/, '');
     return `**${label}**${text.startsWith('```') ? '\n\n' : ' '}${text}`;
   }
 
-  #text(parts: readonly CommentDisplayPart[]): string {
+  #text(parts: readonly CommentDisplayPart[], scope: Reflection): string {
     const texts = parts.map((part) => {
       if (part.kind === 'code') return part.text.replace(/^```ts\b.*/, FENCE);
       if (part.kind !== 'inline-tag') return part.text.replaceAll(/<(?=\w)/g, '&lt;');
       const label = part.text.includes(' ') ? part.text : code(part.text);
       if (typeof part.target === 'string') return `[${label}](${part.target})`;
       const target =
+        this.#findMember(scope, part.text) ??
         (part.target instanceof Reflection ? this.#api.entryOf(part.target) : undefined) ??
         [...this.#urls.keys()].find(({ name }) => name === part.text);
       return target === undefined ? label : this.#link(target, label);
     });
     // Comments name pages by their path from the root.
     return texts.join('').replaceAll('](docs/', '](../').trim();
+  }
+
+  /** Finds a member of the type that encloses `scope`. The compiler would prefer a global of that name, such as `close`. */
+  #findMember(scope: Reflection, name: string): Entry | undefined {
+    if (scope.parent?.isProject() === false) return this.#findMember(scope.parent, name);
+    const owner = this.#api.entryOf(scope);
+    return (
+      owner &&
+      [...owner.members, ...this.#api.inheritedBy(owner)].find((each) => each.reflection.name === name)
+    );
   }
 
   #memberLinks(members: readonly (Entry | string)[]): string[] {

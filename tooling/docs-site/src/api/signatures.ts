@@ -14,16 +14,26 @@ const MAX_LINE_LENGTH = 110;
 export function formatDeclaration(declaration: DeclarationReflection): string {
   const { name, type, extendedTypes = [] } = declaration;
   const head = `${keywordOf(declaration)} ${name}${formatTypeParameters(declaration.typeParameters)}`;
-  if (keywordOf(declaration) === undefined) return formatProperty(declaration);
+  if (keywordOf(declaration) === undefined) return breakLine(formatProperty(declaration), type);
   if (type === undefined) {
     const parents = extendedTypes.length === 0 ? '' : ` extends ${formatTypes(extendedTypes)}`;
     return [head + parents, ...formatIndexSignatures(declaration).map((each) => `{ ${each} }`)].join(' ');
   }
   const line = `${head} = ${formatType(type)}`;
-  if (line.length <= MAX_LINE_LENGTH || type.type !== 'union') return line;
+  if (line.length <= MAX_LINE_LENGTH || type.type !== 'union') return breakLine(line, type);
   return [`${head} =`, ...type.types.map((each) => formatType(each, TypeContext.unionElement))].join(
     '\n  | ',
   );
+}
+
+/** If a line is too long, gives each field of the object types in `type` a line of its own. Nested objects stay on their field's line. */
+function breakLine(line: string, type: SomeType | undefined): string {
+  if (line.length <= MAX_LINE_LENGTH) return line;
+  const parts = type?.type === 'union' || type?.type === 'intersection' ? type.types : [type];
+  return parts.reduce((text: string, part) => {
+    if (part?.type !== 'reflection' || part.declaration.children === undefined) return text;
+    return text.replace(formatType(part), () => `{\n  ${formatMembers(part.declaration).join(';\n  ')};\n}`);
+  }, line);
 }
 
 /** Returns the keyword that declares a type, or undefined for a value or member. */
@@ -125,10 +135,15 @@ function formatInlineType(declaration: DeclarationReflection, context: TypeConte
     const text = formatCall(first, ' =>');
     return context === TypeContext.none ? text : `(${text})`;
   }
-  const members = [
+  const members = formatMembers(declaration);
+  return members.length === 0 ? '{}' : `{ ${members.join('; ')} }`;
+}
+
+function formatMembers(declaration: DeclarationReflection): string[] {
+  const { children = [], signatures = [] } = declaration;
+  return [
     ...signatures.map((each) => formatCall(each, ':')),
     ...formatIndexSignatures(declaration),
     ...children.map(formatProperty),
   ];
-  return members.length === 0 ? '{}' : `{ ${members.join('; ')} }`;
 }
