@@ -47,8 +47,8 @@ const ADDRESS_PATTERN = /^(?:(ws|http)(s?):\/\/)?([^\s/?#@]+)(\/[^\s?#]*)?$/;
 
 /**
  * Connects to a cluster that runs a state machine from `defineMachine`, with typed commands and queries. Pass the same `machine` as on the
- * nodes. The nodes check the input of clients, and limit the time of their queries. Set `requireCheckedInput` on the nodes to refuse input
- * that they cannot check: see [state machines](docs/reference/machines.md).
+ * nodes. The nodes check the input of clients, and limit the time of their queries. Set `requireCheckedInput` on the nodes so that input
+ * that they cannot check fails with `BAD_OPTION`: see [state machines](docs/reference/machines.md).
  */
 export function connectSmalti<Commands, Queries>(
   addresses: string | readonly string[],
@@ -77,7 +77,8 @@ export function connectSmalti<Command, Query, Result>(
  *
  * @param addresses the HTTP ports of the nodes, such as `ws://a:8001`, `wss://smalti.example.com` or `a:8001`. One string may list several,
  *   separated by commas.
- * @throws SmaltiError `BAD_OPTION`, `OFFLINE`, `DENIED`, `VERSION_MISMATCH`, `ABORTED`
+ * @throws SmaltiError `BAD_OPTION` if an address or option is invalid, `OFFLINE` after `timeoutMs`, `DENIED` if the password or ticket is
+ *   missing or refused, `VERSION_MISMATCH` if the nodes run another state machine or protocol version, or `ABORTED` if `signal` aborts.
  * @example
  * ```ts
  * import { connectSmalti } from '@smalti/client';
@@ -114,9 +115,10 @@ export async function connectSmalti(
  * Connects to a cluster that runs a service from `defineService`, as `connectService<typeof shop>(addresses)`. Import `shop` with
  * `import type`, so that a browser's bundle contains none of its handlers. The addresses and options are those of {@link connectSmalti}.
  *
- * Any service accepts this client, which cannot compare its type with the nodes' code. A call that the service lacks fails with `REJECTED`.
+ * Any service accepts this client, which cannot compare its type with the nodes' code. A call that the service lacks fails with `REJECTED`,
+ * whose `cause.reason` is `unknown-command` or `unknown-query`.
  *
- * @throws SmaltiError `BAD_OPTION`, `OFFLINE`, `DENIED`, `ABORTED`, or `VERSION_MISMATCH` if the nodes run no service.
+ * @throws SmaltiError `VERSION_MISMATCH` if the nodes run no service, and otherwise as {@link connectSmalti} does.
  */
 export async function connectService<Service extends ServiceTypes>(
   addresses: string | readonly string[],

@@ -55,7 +55,12 @@ export class SmaltiClient extends Collections implements AsyncDisposable {
   readonly onConnectionChange = (listener: (status: ConnectionStatus) => void): (() => void) =>
     addConnectionListener(this.#connection, listener);
 
-  /** Replaces the ticket without reconnecting. The new one must have the same issuer and subject. @throws SmaltiError `DENIED` */
+  /**
+   * Replaces the ticket without reconnecting.
+   *
+   * @throws SmaltiError `DENIED` if the new ticket is invalid or has another issuer or subject, or if the client connected without a
+   *   ticket.
+   */
   renew(ticket: string, options: CallOptions = {}): Promise<void> {
     return renewTicket(this.#connection, ticket, options);
   }
@@ -74,7 +79,7 @@ export class SmaltiClient extends Collections implements AsyncDisposable {
 
 /** The part of a state machine that a client needs. */
 export interface MachineCodecs<Command, Query, Result> {
-  /** The signature identifies the machine, and must equal that of the nodes' machine. */
+  /** The signature identifies the machine, and must equal that of the nodes' machine, or connecting fails with `VERSION_MISMATCH`. */
   readonly signature: string;
   /** The client encodes its commands with this codec. */
   readonly commands: Codec<Command>;
@@ -136,7 +141,12 @@ export class MachineClient<Command, Query, Result> implements AsyncDisposable {
   readonly onConnectionChange = (listener: (status: ConnectionStatus) => void): (() => void) =>
     addConnectionListener(this.#connection, listener);
 
-  /** Replaces the ticket without reconnecting. The new one must have the same issuer and subject. @throws SmaltiError `DENIED` */
+  /**
+   * Replaces the ticket without reconnecting.
+   *
+   * @throws SmaltiError `DENIED` if the new ticket is invalid or has another issuer or subject, or if the client connected without a
+   *   ticket.
+   */
   renew(ticket: string, options: CallOptions = {}): Promise<void> {
     return renewTicket(this.#connection, ticket, options);
   }

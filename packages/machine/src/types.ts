@@ -120,9 +120,11 @@ export interface MachineDeclaration<State, Commands, Queries> {
    * keeps those keys.
    */
   readonly state: State;
-  /** Handlers that change the state. They must be synchronous and deterministic. */
+  /**
+   * Handlers that change the state. They must be synchronous and deterministic. `defineMachine` throws `BAD_OPTION` for an `async` handler.
+   */
   readonly commands: Commands & Readonly<Record<string, CommandDeclaration<State>>> & Checked<Commands>;
-  /** Handlers that read the state. They must be synchronous. */
+  /** Handlers that read the state. They must be synchronous. `defineMachine` throws `BAD_OPTION` for an `async` handler. */
   readonly queries?: Queries & Readonly<Record<string, QueryDeclaration<State>>> & Checked<Queries>;
 }
 

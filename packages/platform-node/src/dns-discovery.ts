@@ -28,6 +28,8 @@ interface DnsTarget {
  *
  * Without a server, a short name is completed with the system's search domains, unless it ends with a dot.
  *
+ * Pass the result as {@link JoinOptions.discovery}, or to `openSmalti` as `plugins.discovery`.
+ *
  * @throws SmaltiError `BAD_OPTION` if the target has none of these forms.
  */
 export function dnsDiscovery(target: string): Discovery {

@@ -50,7 +50,7 @@ export function openMember(options: MemberOptions): Promise<Member> {
  * Opens Redis and HTTP ports for a group that the caller has joined. Backups are refused, because they need the checkpoint
  * store of a full node.
  *
- * @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`. After an error, nothing is left open.
+ * @throws SmaltiError `ADDRESS_IN_USE` if a port is taken, or `BAD_OPTION` if an option is invalid. After an error, nothing is left open.
  */
 export function openServers(held: JoinedGroup, options: LoggedServers): Promise<OpenServers> {
   return openServersWith(held, options, SERVER_NODE_DEPS);

@@ -19,6 +19,7 @@ export const QUERY_OPTIONS = { ...COMMAND_OPTIONS, consistency: true } as const;
 export class MachineMember<Command, Query, Result> implements AsyncDisposable {
   /** The Raft group: members, status, events and checkpoints. */
   readonly group: GroupOf<StateMachine<Command, Query, Result>>;
+  /** The addresses at which this process serves clients. */
   readonly servers: SmaltiServers;
   /** Resolves with the reason if this process can no longer take part, for example after a disk failure or its removal from the group. */
   readonly failed: Promise<SmaltiError>;

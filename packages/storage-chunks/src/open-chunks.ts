@@ -51,6 +51,8 @@ export interface OpenChunks {
  * Damaged chunks do not prevent opening. They count as missing once they are found, as does a checkpoint whose manifest is damaged or
  * unreadable.
  *
+ * It is the default of `openSmalti`. To use it in `composeNode`, pass `plugins: { checkpointStore: openChunks }`.
+ *
  * It fails with one of these codes:
  * - `STORAGE_FOREIGN`: the directory belongs to another owner or another program.
  * - `STORAGE_LOCKED`: another process is using the directory.

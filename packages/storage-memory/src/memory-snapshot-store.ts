@@ -59,7 +59,10 @@ interface Lease {
   readonly put: Set<ChunkName>;
 }
 
-/** A {@link SnapshotStore} in memory, for tests and for groups that need not outlive their processes. */
+/**
+ * A {@link SnapshotStore} in memory, for tests and for groups that need not outlive their processes. To use it in `openSmalti` or
+ * `composeNode`, pass `plugins: { logStore: memoryStore, checkpointStore: MemorySnapshotStore }`.
+ */
 export class MemorySnapshotStore implements SnapshotStore {
   readonly descriptor = DESCRIPTOR;
   readonly checkpointVersion: number = 2;

@@ -43,6 +43,8 @@ const DESCRIPTOR: PluginDescriptor = Object.freeze({
  * Creates an in-memory log store, for tests and for groups that need not outlive their processes. It meets the whole contract
  * except durability, and declares `durable: false`. Its {@link MemoryStore.data} lasts as long as it is referenced.
  *
+ * To use it in `openSmalti` or `composeNode`, pass `plugins: { logStore: memoryStore, checkpointStore: MemorySnapshotStore }`.
+ *
  * @throws SmaltiError `STORAGE_FOREIGN` if the data belongs to another node, `STORAGE_LOCKED` if another store is using it.
  */
 export function memoryStore(options: MemoryStoreOptions): MemoryStore {

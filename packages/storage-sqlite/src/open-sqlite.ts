@@ -9,7 +9,7 @@ import { ThreadedMedium } from './threaded-medium.ts';
 export interface OpenSqlite {
   /**
    * The path of the database. The file and its parent directories are created if needed. Auxiliary files, named with suffixes such as
-   * `-wal`, are created next to it.
+   * `-wal`, are created next to it. The name `:memory:` is refused with `BAD_OPTION`: use {@link memoryStore} for a log in memory.
    */
   readonly file: string;
   /** The node that owns the database, or will own it if it is new. */
@@ -27,6 +27,8 @@ const PLUGIN = { name: '@smalti/storage-sqlite', version: '0.6.0-dev' } as const
  * once each time the node starts. The file stays locked until the store is closed or the process exits. A refused database is
  * left unchanged.
  *
+ * To use it in `openSmalti` or `composeNode`, pass `plugins: { logStore: openSqlite }`.
+ *
  * It fails with one of these codes:
  * - `STORAGE_FOREIGN`: the file belongs to another node or another program.
  * - `STORAGE_LOCKED`: another store is using the file.
@@ -35,7 +37,7 @@ const PLUGIN = { name: '@smalti/storage-sqlite', version: '0.6.0-dev' } as const
  * - `STORAGE_CORRUPT`: the database is damaged.
  * - `STORAGE_FULL`: there is not enough space to start. This is retryable.
  * - `STORAGE_FAILED`: the device failed.
- * - `BAD_OPTION`: `file` is not a file path.
+ * - `BAD_OPTION`: `file` is empty, `:memory:` or not a string.
  * - `PLUGIN_MISMATCH`: this version of Node.js has no `node:sqlite`.
  */
 export async function openSqlite({ file, ...given }: OpenSqlite): Promise<LogStore> {

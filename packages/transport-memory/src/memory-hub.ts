@@ -159,6 +159,8 @@ export class MemoryHub implements Hub {
 /**
  * Creates a hub. Nodes that use its transports connect to each other with the same handshake and rules as over a real network.
  *
+ * To use a hub in `openSmalti` or `composeNode`, pass the same one to each node as `plugins: { transport: hub }`.
+ *
  * @example
  * ```ts
  * import { nodePlatform } from '@smalti/platform-node';

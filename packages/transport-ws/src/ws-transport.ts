@@ -233,7 +233,8 @@ class WebSocketTransport implements WsTransport, LinkOwner {
 }
 
 /**
- * Creates a WebSocket transport, and starts listening at `options.listen`.
+ * Creates a WebSocket transport, and starts listening at `options.listen`. It is the default of `openSmalti`. To use it in `composeNode`,
+ * pass `plugins: { transport: wsTransport }`.
  *
  * @throws SmaltiError `ADDRESS_IN_USE` if the port is taken; `BAD_OPTION` if an address is invalid or does not belong to this
  * machine. That error is `retryable` if the machine may still get the address, as during boot.

@@ -24,7 +24,7 @@ export type ReadConsistency = 'strong' | 'weak' | { readonly maxAgeMs: number };
 
 /** The options of a read. */
 export interface ReadOptions extends CallOptions {
-  /** Decides how fresh the read must be. The default is `strong`, which is linearizable. */
+  /** Decides how fresh the read must be: `strong`, `weak` or `{ maxAgeMs }`. The default is `strong`, which is linearizable. */
   readonly consistency?: ReadConsistency;
 }
 

@@ -384,7 +384,8 @@ export class Collections {
   /**
    * Writes to several collections atomically. `work` reads first and then writes, all through `tx`. If a value that `work` has read changes
    * before the writes are applied, `work` is called again, so it must have no side effects. The call resolves with a {@link Transacted},
-   * and not with the result of `work`.
+   * and not with the result of `work`. Its `applied` is true if the writes were applied, and its `jobIds` has the ids of the jobs that they
+   * have put.
    *
    * If one write fails, such as an `increment` of a text, none is applied. Contended transactions take longer on a client than on a member.
    *
@@ -405,8 +406,9 @@ export class Collections {
    * }
    * ```
    *
-   * @throws SmaltiError `REJECTED` if a write fails, `TIMEOUT` if conflicts last too long, `BAD_OPTION`, or an error of the group; and what
-   * `work` throws. After an error nothing has been written, unless `outcome` is `unknown`.
+   * @throws SmaltiError `REJECTED` if a write fails, `TIMEOUT` if conflicts last too long, `BAD_OPTION` for an invalid option, a read after
+   *   a write or an unsupported method, or an error of the group; and what `work` throws. After an error nothing has been written, unless
+   *   `outcome` is `unknown`.
    */
   transaction(work: TransactionWork, options?: TransactionOptions): Promise<Transacted> {
     return transact(this.#client, work, options);

@@ -94,10 +94,10 @@ export class Held implements AsyncDisposable {
   }
 
   /**
-   * Throws if the lock is lost or released. Call it after synchronous work, and right before an action that only the holder may take: the
+   * Checks that the lock is still held. Call it after synchronous work, and right before an action that only the holder may take: the
    * signals are aborted by a timer, which cannot fire while the event loop is blocked.
    *
-   * @throws SmaltiError `LOCK_LOST`
+   * @throws SmaltiError `LOCK_LOST` if the lock is lost or released.
    */
   check(): void {
     this.#checkLease();

@@ -54,7 +54,8 @@ export class Lock {
    * }
    * ```
    *
-   * @throws SmaltiError `TIMEOUT`, `ABORTED`, `GROUP_CLOSED`, or an error of the group, such as `OFFLINE` while it has no leader.
+   * @throws SmaltiError `TIMEOUT` after `timeoutMs`, `ABORTED` if `signal` aborts, `GROUP_CLOSED` if this process closes, or an error of
+   *   the group, such as `OFFLINE` while it has no leader.
    */
   async acquire(options: CallOptions = {}): Promise<Held> {
     return await this.#locks.acquire(this.#terms, this.#parseCallOptions(options), undefined);

@@ -193,7 +193,9 @@ export class ReplicatedCell<V> {
     return this.#storedKey.mirror('string', { op: 'get', key: this.#storedKey.key }, this.#codec, options);
   }
 
-  /** Reads the local copy synchronously. The result may be stale. A client must call {@link mirror} first. */
+  /**
+   * Reads the local copy synchronously. The result may be stale. A client must await {@link mirror} first, or the call throws `BAD_OPTION`.
+   */
   peek(): V | undefined {
     return this.#decode(textIn(this.#storedKey.peek({ op: 'get', key: this.#storedKey.key })));
   }

@@ -230,7 +230,9 @@ export class ReplicatedMap<V> {
     return this.#storedKey.mirror('hash', this.#entriesQuery, this.#codec, options);
   }
 
-  /** Reads the local copy synchronously. The result may be stale. A client must call {@link mirror} first. */
+  /**
+   * Reads the local copy synchronously. The result may be stale. A client must await {@link mirror} first, or the call throws `BAD_OPTION`.
+   */
   peek(key: Name): V | undefined {
     const query = { op: 'hget', key: this.#storedKey.key, fields: [this.#storedKey.member(key)] } as const;
     return this.#decode(valuesOf(this.#storedKey.peek(query))[0] ?? null, query.fields[0]);

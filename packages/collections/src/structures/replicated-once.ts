@@ -54,7 +54,9 @@ export class ReplicatedOnce<V> {
     return this.#cell.mirror(options);
   }
 
-  /** Reads the local copy synchronously. The result may be stale. A client must call {@link mirror} first. */
+  /**
+   * Reads the local copy synchronously. The result may be stale. A client must await {@link mirror} first, or the call throws `BAD_OPTION`.
+   */
   peek(): V | undefined {
     return this.#cell.peek();
   }

@@ -69,7 +69,10 @@ export class ReplicatedSet<T = string> {
     return this.#storedKey.mirror('set', this.#membersQuery, this.#codec, options);
   }
 
-  /** Returns true if the local copy contains `value`. The result may be stale. A client must call {@link mirror} first. */
+  /**
+   * Returns true if the local copy contains `value`. The result may be stale. A client must await {@link mirror} first, or the call throws
+   * `BAD_OPTION`.
+   */
   peek(value: T): boolean {
     const found = this.#storedKey.peek({
       op: 'shas',

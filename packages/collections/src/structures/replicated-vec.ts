@@ -156,7 +156,9 @@ export class ReplicatedVec<V> {
     return this.#storedKey.mirror('list', this.#allQuery, this.#codec, options);
   }
 
-  /** Reads the local copy synchronously. The result may be stale. A client must call {@link mirror} first. */
+  /**
+   * Reads the local copy synchronously. The result may be stale. A client must await {@link mirror} first, or the call throws `BAD_OPTION`.
+   */
   peek(index: number): V | undefined {
     return this.#decode(valuesOf(this.#storedKey.peek(this.#elementQuery(index)))[0], index);
   }

@@ -74,8 +74,9 @@ export class Topic<T> {
    * A slow subscriber does not slow other processes' calls down. When a client moves to another node, its new messages can overtake those
    * that the old node has not forwarded yet.
    *
-   * @throws SmaltiError `REJECTED` during a rolling upgrade, `COMMAND_TOO_LARGE`, `ENCODING` or `BAD_OPTION`. On a client also `LINK_LOST`
-   * with the outcome `unknown`, because a message is never sent twice.
+   * @throws SmaltiError `REJECTED` during a rolling upgrade, `COMMAND_TOO_LARGE` if the message or the topic's name is too long, `ENCODING`
+   *   if the codec cannot encode the value, or `BAD_OPTION` if an option is invalid. A client that loses its connection gets `LINK_LOST`
+   *   with the outcome `unknown`, because a message is never sent twice.
    */
   async publish(value: T, options: CallOptions = {}): Promise<number> {
     const call = readOptions(this.#where, options, CALL_OPTIONS);
@@ -88,7 +89,8 @@ export class Topic<T> {
    * over the subscription
    * unsubscribes.
    *
-   * @throws SmaltiError `REJECTED` during a rolling upgrade, `TIMEOUT`, `ABORTED` or `BAD_OPTION`.
+   * @throws SmaltiError `REJECTED` during a rolling upgrade, `TIMEOUT` if the subscription is not confirmed within `timeoutMs` (by default
+   *   15 seconds), `ABORTED` if `signal` aborts, or `BAD_OPTION` if an option is invalid.
    */
   async subscribe(options: SubscribeOptions = {}): Promise<TopicSubscription<T>> {
     const where = this.#where;

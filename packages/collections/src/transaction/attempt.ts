@@ -17,8 +17,9 @@ export interface Transaction {
    *
    * The view lacks `wait`, `watch`, `mirror`, `update` and `compareExchange`, and on a client its `peek` throws. Of a job queue, only `put`,
    * `putAll`, `cancel` and `retry` can take part, so a transaction cannot read a queue. Locks, topics and rate limiters cannot take part.
+   * An unsupported method fails with `BAD_OPTION`.
    *
-   * @throws SmaltiError `BAD_OPTION`
+   * @throws SmaltiError `BAD_OPTION` if the object cannot take part, or comes from another member or client.
    */
   on<C extends object>(collection: C): InTransaction<C>;
   /**

@@ -91,8 +91,10 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorDescription>> = {
   },
   REJECTED: {
     about: 'calls',
-    meaning: 'The state machine rejected the command. Nothing has changed.',
-    advice: 'Correct the command; `cause.reason` says what is wrong with it.',
+    meaning:
+      'The state machine rejected the command, and nothing has changed. From `WorkQueue.result`, it means that the job is dead, was cancelled or has no stored result.',
+    advice:
+      'Correct the command; `cause.reason` says what is wrong with it. For the result of a job, read `details.reason`.',
   },
   COMMAND_SKIPPED: {
     about: 'calls',

@@ -12,6 +12,7 @@ export type Outcome = 'not-applied' | 'unknown' | 'none';
 export interface ErrorFacts {
   /** True if the same call may succeed later without any change by the caller. */
   readonly retryable?: boolean;
+  /** Becomes {@link SmaltiError.outcome}. */
   readonly outcome?: Outcome;
   readonly cause?: unknown;
   /** Machine-readable details, such as a file, offset, flag or peer. */
@@ -28,9 +29,14 @@ export class SmaltiError extends Error {
   }
 
   override readonly name: string = 'SmaltiError';
+  /** Identifies the kind of failure. The [list of errors](docs/reference/errors.md) explains each code. */
   readonly code: ErrorCode;
   /** True if the same call may succeed later. Check `outcome` before you repeat a write. */
   readonly retryable: boolean;
+  /**
+   * Shows whether a failed write took effect. After `not-applied`, nothing has changed. After `unknown`, the write may have been applied or
+   * may still be, so repeating it could apply it twice. The value is `none` if the error concerns no write.
+   */
   readonly outcome: Outcome;
   /** Values that describe the failure, for programs. The fields depend on the [code](docs/reference/errors.md). */
   readonly details: Readonly<Record<string, unknown>>;

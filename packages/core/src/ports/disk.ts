@@ -24,6 +24,7 @@ export class DiskError extends Error {
   }
 
   override readonly name = 'DiskError';
+  /** Identifies the kind of failure, whatever the operating system. */
   readonly code: DiskErrorCode;
   /** The path on which the operation failed. */
   readonly path: string;

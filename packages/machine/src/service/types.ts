@@ -111,10 +111,11 @@ export interface TaskListOptions {
   readonly limit?: number | undefined;
 }
 
-/** Members inspect and retry the tasks of a service through this interface. */
+/** Members inspect and retry the tasks of a service through this interface, which is {@link ServiceMember.scheduled}. */
 export interface ScheduledTasks {
   /**
-   * Resolves with the pending and failed tasks in the order of their keys, by default the first 100. The read is linearizable.
+   * Resolves with the pending and failed tasks in the order of their keys, by default the first 100. `list({ state: 'failed' })` selects
+   * only the failed tasks, and `after` and `limit` select a page. The read is linearizable.
    * @throws SmaltiError `BAD_OPTION` if an option is invalid.
    */
   list(options?: TaskListOptions): Promise<ScheduledTask[]>;
@@ -182,7 +183,7 @@ export interface ServiceDeclaration<State, Commands, Queries, CommandSchemas, Qu
    *
    * - The [limits](docs/reference/services.md#limits) replace `grows` and `clientQueryTimeoutMs`, for queries as soon as their node runs
    *   the service.
-   * - `reject` cannot use the reserved reasons, such as `too-large`.
+   * - `reject` cannot use the reserved reasons, such as `too-large`: the call then fails with the reason `exception`.
    * - A node that runs the service refuses `feed`, `feedMany` and `executeMany`, and reports invalid input as `REJECTED`.
    * - A client of 0.5.0 or older sends only its schema's output. If the schema changes or refuses that output, the call fails with
    *   `invalid-input`. Nodes warn of such calls before the switch: upgrade those clients first.
@@ -192,9 +193,12 @@ export interface ServiceDeclaration<State, Commands, Queries, CommandSchemas, Qu
   readonly logWritesSince?: number;
   /** The maps of the state. Each starts empty. */
   readonly state: State;
-  /** Handlers that change the state. They must be synchronous, and must have no effects outside the state. */
+  /**
+   * Handlers that change the state. They must be synchronous, and must have no effects outside the state. `defineService` throws
+   * `BAD_OPTION` for an `async` handler.
+   */
   readonly commands: Commands & ServiceCommands<State, CommandSchemas> & Checked<Commands>;
-  /** Handlers that read the state. They must be synchronous. */
+  /** Handlers that read the state. They must be synchronous. `defineService` throws `BAD_OPTION` for an `async` handler. */
   readonly queries?: Queries & ServiceQueries<State, QuerySchemas> & Checked<Queries>;
   /**
    * Asynchronous functions with outside effects, which only `schedule` can start. The leader runs a task at least once, and 16 tasks of

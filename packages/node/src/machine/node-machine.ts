@@ -28,8 +28,9 @@ export interface MachineContext {
 }
 
 /**
- * A state machine that holds resources, such as a database. The signature and the versions must equal those of the opened machine. They
- * are declared here because the node needs them before it opens its directory, and `smalti restore` never calls `open`.
+ * A state machine that holds resources, such as a database. The signature and the versions must equal those of the opened machine, or the
+ * start fails with `PLUGIN_MISMATCH`. They are declared here because the node needs them before it opens its directory, and
+ * `smalti restore` never calls `open`.
  */
 export interface MachineOpener<Machine extends AnyStateMachine = AnyStateMachine> {
   /** The {@link StateMachine.signature} of the machine. */

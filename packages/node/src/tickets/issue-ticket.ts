@@ -42,7 +42,7 @@ const ISSUE_OPTIONS: OptionNames<IssueTicketOptions> = {
 /**
  * Returns a ticket for `connectSmalti`. It needs no connection to the cluster.
  *
- * @throws SmaltiError `BAD_OPTION`
+ * @throws SmaltiError `BAD_OPTION` if an option is missing, unknown or invalid.
  */
 export async function issueTicket(options: IssueTicketOptions): Promise<string> {
   const where = (option: string): string => `issueTicket: ${option}`;
@@ -74,7 +74,7 @@ export async function issueTicket(options: IssueTicketOptions): Promise<string> 
   );
 }
 
-/** @throws SmaltiError `BAD_OPTION` if the ticket would be too long. */
+/** @throws SmaltiError `BAD_OPTION` if an option is missing, unknown or invalid. if the ticket would be too long. */
 export async function signTicket(
   { key, algorithms: [alg], id }: TicketKey,
   { subject, issuer, expiresAt, grants }: TicketClaims,

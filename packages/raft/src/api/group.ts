@@ -132,7 +132,8 @@ export interface JoinOptions<Command, Query, Result> {
   readonly peers?: Readonly<Record<string, string>>;
   /**
    * Addresses of members of an existing cluster to join; one reachable address is enough. The node becomes a learner, catches up, and votes
-   * once the group's policy promotes it. Ignored once the node is a member.
+   * once the group's policy promotes it. Ignored once the node is a member. Together with {@link bootstrap}, it is refused with
+   * `BAD_OPTION`.
    */
   readonly join?: readonly string[];
   /**
@@ -166,7 +167,13 @@ export interface JoinOptions<Command, Query, Result> {
    * @param ticket the requester's option `ticket`, or an empty string.
    */
   readonly checkJoiner?: (id: PeerId, ticket: string) => Promise<void>;
-  /** The role that this node prefers, which is recorded in the configuration. An observer cannot bootstrap. Default `normal`. */
+  /**
+   * The role that this node prefers, which is recorded in the configuration: `normal` may vote and lead, `reluctant` votes but is the last
+   * choice as leader, and `observer` stays a learner. Default `normal`.
+   *
+   * An observer with {@link bootstrap} is refused with `BAD_OPTION`. An observer among the `peers` of a new cluster starts as a voter, and
+   * asks to become an observer once there is a leader.
+   */
   readonly preference?: Preference;
   /**
    * The policy by which this node changes the membership automatically while it leads, or null for none. All nodes should use the same
@@ -182,6 +189,9 @@ export interface JoinOptions<Command, Query, Result> {
   /**
    * Makes this node create a cluster with its `peers`, or alone if it lists no others. Without this option, nodes that list the same
    * peers bootstrap together. The option has no effect once a cluster has this node as a member, even if the node's directory is empty.
+   *
+   * Joining the group always fails with `BAD_OPTION` if this option is combined with addresses in `join`, with `discovery`, or with
+   * `preference: 'observer'`.
    */
   readonly bootstrap?: boolean;
   /**
@@ -225,7 +235,7 @@ export interface JoinOptions<Command, Query, Result> {
 
 /** Options for `ask`, the callback form of a query. */
 export interface AskOptions extends CallOptions {
-  /** Default `strong`. */
+  /** Decides how fresh the answer must be: `strong`, `weak` or `{ maxAgeMs }`. The default is `strong`, which is linearizable. */
   readonly consistency?: Consistency;
 }
 
@@ -238,7 +248,10 @@ export interface CommandOptions extends CallOptions {
    * number of the handle's own session.
    */
   readonly as?: CommandId;
-  /** With `as`, allows the session to drop stored results up to this sequence number, which must be below the command's. Default 0. */
+  /**
+   * With `as`, allows the session to drop stored results up to this sequence number, which must be below the command's, or the call fails
+   * with `BAD_OPTION`. Default 0.
+   */
   readonly through?: number;
   /** With `as`, promises that this id has never been sent before, on any node. Earlier strong queries on this handle then do not see the command. */
   readonly first?: boolean;
@@ -476,13 +489,16 @@ export interface Group<Command, Query, Result> extends GroupHandle<Command, Quer
   handle(): GroupHandle<Command, Query, Result>;
   /**
    * Determines the unknown outcome of a command that was sent on any node. `id` is the `details.id` of its error. The call resolves with
-   * `{ applied: true, results, at }`, or with `{ applied: false }` if the command was not applied and never will be. Ask only once,
-   * because the stored result may be dropped afterwards.
+   * `{ applied: true, results, at }`, or with `{ applied: false }` if the command was not applied and never will be. If the command was
+   * rejected or skipped, this call rejects as the original call would have. Keep any of these answers, because the group may then drop the
+   * stored result.
    *
-   * If the state machine rejected the command, this rejects as the original call would have. It rejects with `REPLY_GONE` or
-   * `SESSION_UNKNOWN` if the result is no longer stored, and with `OUT_OF_ORDER` if earlier commands have not arrived or no such command
-   * exists. It can be retried after `UNKNOWN_OUTCOME` (a timeout), `ABORTED`, `OVERLOADED`, `BAD_OPTION` or an error that ended the group.
-   * The `outcome` of these errors describes the command, and is `not-applied` only if that is certain.
+   * The call rejects with `REPLY_GONE` or `SESSION_UNKNOWN` if the result is no longer stored, and with `OUT_OF_ORDER` if earlier commands
+   * have not arrived or no such command exists.
+   *
+   * A call that got no answer does not drop the result. So ask again after `UNKNOWN_OUTCOME` (a timeout), `ABORTED` or `OVERLOADED`, and
+   * ask another node after an error that ended the group. The `outcome` of these errors describes the command, and is `not-applied` only if
+   * that is certain. `BAD_OPTION` means that `id` or `options` is invalid: correct it, and ask again.
    */
   outcome(id: CommandId, options?: CallOptions): Promise<CommandOutcome<Result>>;
   /**

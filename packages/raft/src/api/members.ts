@@ -25,7 +25,10 @@ export interface NewMember {
   readonly incarnation: Incarnation | string;
   /** The address at which other members dial the node. */
   readonly address: string;
-  /** Default `normal`. */
+  /**
+   * The role that the node prefers: `normal` may vote and lead, `reluctant` votes but is the last choice as leader, and `observer` stays a
+   * learner. Default `normal`.
+   */
   readonly preference?: Preference;
 }
 
@@ -67,9 +70,9 @@ export interface Members {
   /** Transfers leadership to this voter, or to the best one available. Resolves when the new leader has taken over. */
   transfer(to?: string, options?: AdminOperationOptions): Promise<void>;
   /**
-   * Sets the number of voters that the group aims for, which must be odd. The autopilot promotes learners until that number is reached.
-   * Lowering the number demotes no running voter, but lets voters leave without a replacement. Once a target is set, nodes of release
-   * 0.2.0 or older cannot connect. The call resolves with the log index of the committed configuration.
+   * Sets the number of voters that the group aims for. An even number is refused with `BAD_OPTION`. The autopilot promotes learners until
+   * the target is reached. Lowering the number demotes no running voter, but lets voters leave without a replacement. Once a target is set,
+   * nodes of release 0.2.0 or older cannot connect. The call resolves with the log index of the committed configuration.
    */
   setVoters(count: number, options?: AdminOperationOptions): Promise<Index>;
   /**

@@ -34,7 +34,7 @@ export interface GroupMemory {
    * Reports this node's memory use. Call it several times per second while the use changes; insignificant changes are not sent. Peers know
    * nothing about a node that does not report.
    *
-   * @throws SmaltiError `BAD_OPTION`.
+   * @throws SmaltiError `BAD_OPTION` unless `used` is an integer of at least 0, and `limit` an integer of at least 1.
    */
   report(use: MemoryUse): void;
   /**

@@ -50,7 +50,7 @@ export interface Timing {
    * Default 1,000.
    */
   readonly electionMinMs: number;
-  /** The maximum election timeout. It must exceed `electionMinMs`. Default twice `electionMinMs`. */
+  /** The maximum election timeout. It must exceed `electionMinMs`, or it is refused with `BAD_OPTION`. Default twice `electionMinMs`. */
   readonly electionMaxMs: number;
   /** A leader steps down if a disk write has been pending for this long. Default `electionMaxMs`. */
   readonly diskStallMs: number;

@@ -6,8 +6,8 @@ import type { MemberChange } from '../engine/membership/membership.ts';
 /** Options for {@link autopilot}. */
 export interface AutopilotOptions {
   /**
-   * The maximum number of voters, which must be odd. Further nodes stay learners. The group's target number of voters overrides this
-   * option. Default 5.
+   * The maximum number of voters. An even number is refused with `BAD_OPTION`. Further nodes stay learners. The group's target number of
+   * voters overrides this option. Default 5.
    */
   readonly maxVoters?: number;
   /** How long a learner must keep up before it is promoted, in milliseconds. Default 2,000. */

@@ -27,7 +27,8 @@ export interface ArchivedEntries {
  * because the new cluster's state machine would fail at that command.
  *
  * @param log a log that was reset to the result of {@link continueFromCheckpoint} for the checkpoint. After an error, it must be discarded.
- * @throws SmaltiError `STORAGE_CORRUPT`, `STORAGE_VERSION`, or the errors of the log and of `batches`.
+ * @throws SmaltiError `STORAGE_CORRUPT` if an entry is damaged, `STORAGE_VERSION` if this release does not know an entry's kind, or the
+ *   errors of the log and of `batches`.
  */
 export async function appendArchived(
   log: GroupLog,

@@ -31,7 +31,8 @@ const COPY_BATCH_BYTES = 1024 * 1024;
  *
  * @param survivor the result of `inspectSurvivor` for `from`.
  * @param to empty stores, including a snapshot store if `from` has one.
- * @throws SmaltiError `STORAGE_CORRUPT`, `STORAGE_VERSION`, or the stores' errors.
+ * @throws SmaltiError `STORAGE_CORRUPT` if an entry or the checkpoint is damaged, `STORAGE_VERSION` if this release does not know an
+ *   entry's kind, or the stores' errors.
  */
 export async function bootstrapFromSurvivor(
   from: GroupStores,

@@ -62,7 +62,8 @@ interface IntactCheckpoint {
  *
  * @param rootOf is used instead of reading the checkpoint, by a caller that has already verified the checkpoints.
  * @throws SmaltiError `STORAGE_RANGE` if the log is empty; `STORAGE_CORRUPT` if the checkpoint that it needs is missing or damaged;
- * `STORAGE_FOREIGN` if the log and the checkpoints belong to different clusters; `STORAGE_VERSION`; or the stores' errors.
+ * `STORAGE_FOREIGN` if the log and the checkpoints belong to different clusters; `STORAGE_VERSION` if this release does not know a section
+ * of the checkpoint; or the stores' errors.
  */
 export async function inspectSurvivor(
   { log, checkpoints }: GroupStores,

@@ -154,7 +154,8 @@ export function explore<Command, Query, Result>(
  * With a custom machine that has snapshots, `explore` takes a checkpoint after the scenario, and fails the seed if the running replicas
  * differ in their state or in the stored results of commands. That comparison needs a leader.
  *
- * @throws ExploreError for the first seed whose scenario or worker throws, or whose replicas of a custom machine differ at the end; or SmaltiError `BAD_OPTION`.
+ * @throws ExploreError for the first seed whose scenario or worker throws, or whose replicas of a custom machine differ at the end; or
+ *   SmaltiError `BAD_OPTION` if an option is invalid.
  */
 export function explore(options: ExploreOptions, scenario: Scenario<Smalti>): Promise<void>;
 export async function explore(options: ExploreOptions, scenario: Scenario<never>): Promise<void> {

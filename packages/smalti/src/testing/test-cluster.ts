@@ -130,7 +130,7 @@ export function testCluster<Command, Query, Result>(
  * Starts a cluster of complete Smalti nodes in this process, on virtual time, with a simulated network and stores in memory. Resolves when every
  * node can read and write. The cluster uses no port or real timer, and no files but those of a machine's `open`.
  *
- * @throws SmaltiError `BAD_OPTION`.
+ * @throws SmaltiError `BAD_OPTION` if an option is invalid.
  */
 export function testCluster(options?: TestClusterOptions): Promise<TestCluster>;
 export function testCluster(options: TestClusterOptions = {}): Promise<unknown> {
@@ -211,7 +211,11 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
     return this.#nodes.flatMap(({ process }) => (process === null ? [] : [process.api as Node]));
   }
 
-  /** Returns the running node with that name. @throws SmaltiError `BAD_OPTION`, or `STOPPED` if it is down. */
+  /**
+   * Returns the running node with that name.
+   *
+   * @throws SmaltiError `BAD_OPTION` if no node has that name, or `STOPPED` if it is down.
+   */
   node(id: string): Node {
     const { process } = this.#findNode(id);
     if (process === null)
@@ -223,7 +227,8 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
    * Starts a client on a host of its own, and returns what `connectSmalti` or `connectService` would. Its calls move the clock like those
    * of a node. A client that has the same `id` is killed first.
    *
-   * @throws SmaltiError `BAD_OPTION`, or `OFFLINE` if no node accepts the client.
+   * @throws SmaltiError `BAD_OPTION` if an option is invalid, `DENIED` if the ticket is refused or the cluster has no
+   *   `plugins.ticketValidator` for it, or `OFFLINE` if no node accepts the client.
    */
   async connect(options: TestClientOptions = {}): Promise<ClientOf<Node>> {
     checkOptions('connect', options, { id: true, nodes: true, ticket: true });
@@ -260,7 +265,7 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
   /**
    * Moves the clock until a majority follows a leader that it can reach, and returns the leader's name. Paused nodes do not count.
    *
-   * @throws SmaltiError `TIMEOUT`.
+   * @throws SmaltiError `TIMEOUT` if there is no such leader within ten virtual minutes, as when a majority is down or cut off.
    */
   async leader(): Promise<string> {
     const { network } = this.#time.simulation;
@@ -304,10 +309,10 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
 
   /**
    * Moves the clock until `work` settles, and passes on its result or error. Use this method for a wait that only time can end, such as the
-   * wait for the lock of a crashed node. `work` must not wait for real I/O or timers.
+   * wait for the lock of a crashed node. `work` must not wait for real I/O or timers, because the virtual timeout can pass first.
    *
    * @param timeoutMs in virtual milliseconds. Default: ten minutes.
-   * @throws SmaltiError `TIMEOUT`.
+   * @throws SmaltiError `TIMEOUT` if `work` has not settled within `timeoutMs`.
    */
   async run<T>(work: Promise<T>, timeoutMs = WAIT_TIMEOUT_MS): Promise<T> {
     if (!Number.isFinite(timeoutMs) || timeoutMs < 0)
@@ -338,7 +343,7 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
    * This method does not move the clock, and neither do the waiting calls of a process that is paused without `ms`. So
    * resume such a process before you await its calls or its `close()`. `crash` and `restart` also end a pause.
    *
-   * @throws SmaltiError `BAD_OPTION`, or `STOPPED` if the process is down.
+   * @throws SmaltiError `BAD_OPTION` if `id` is unknown or `ms` is invalid, or `STOPPED` if the process is down.
    */
   pause(id: string, ms?: number): void {
     const { process } = this.#findHost(id).host;

@@ -41,7 +41,7 @@ const GAP_MS = 60_000;
  * Runs the handlers of a service on an empty state at its newest version, without a cluster. Calls have the results, errors and default
  * limits that they have on a member. Scheduled tasks run only during `advance`, and nothing needs closing.
  *
- * @throws SmaltiError `BAD_OPTION`.
+ * @throws SmaltiError `BAD_OPTION` if `service` is not a result of `defineService`, or an option is invalid.
  */
 export function testService<Commands, Queries>(
   service: ServiceDefinition<Commands, Queries>,
@@ -58,8 +58,11 @@ export function testService<Commands, Queries>(
 
 /** A test service is one replica, which runs each call at once. */
 export class TestService<Commands, Queries> {
+  /** Each function runs its command, and resolves with the result of the handler. */
   readonly commands: CallsOf<Commands, CallOptions & CallerOptions>;
+  /** Each function runs its query, and resolves with the result of the handler. */
   readonly queries: CallsOf<Queries, ReadOptions & CallerOptions>;
+  /** Lists the tasks that handlers have scheduled, and retries failed ones. */
   readonly scheduled: ScheduledTasks;
   /** Commands receive this value as `time`, in milliseconds since 1970. It changes only when the test sets or advances it. */
   now: number;

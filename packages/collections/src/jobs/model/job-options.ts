@@ -187,7 +187,7 @@ export interface PutOptions<V = unknown> extends CallOptions, JobOptions, Produc
    * held job should check `cancelled` in the status first, or its attempts fail.
    *
    * A held job is `delayed`, so it does not count in `waiting` or `oldestWaitingAt`, and `cancel` and `drain` remove it. Its `delayMs`
-   * counts from the put. A job cannot wait for its own batch, but longer cycles are not detected.
+   * counts from the put. The put of a job that would wait for its own batch fails with `REJECTED`, but longer cycles are not detected.
    *
    * A release is final. The job then joins its queue, and the line of its `key`. The group releases up to 1,000 jobs in each log entry,
    * also while memory is full.

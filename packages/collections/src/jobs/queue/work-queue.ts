@@ -304,8 +304,9 @@ export class WorkQueue<V, R = unknown> {
   }
 
   /**
-   * Cancels all jobs that are waiting or delayed at the time of the call, newest first, and returns their number as `removed`. Each log
-   * entry cancels up to 1,000 jobs. `timeoutMs` applies to each entry, and workers go on meanwhile.
+   * Cancels all jobs that are waiting or delayed at the time of the call, newest first, and returns their number as `removed`. If there are
+   * none, as in an empty queue, `removed` is 0 and `changed` is false. Each log entry cancels up to 1,000 jobs. `timeoutMs` applies to each
+   * entry, and workers go on meanwhile.
    */
   drain(options: CallOptions = {}): Promise<Drained> {
     return drain(this.#storedKey, options);
