@@ -24,8 +24,8 @@ const loadProtocols = async () => (await import('@smalti/server')).protocols;
  * A `data`, `listen` or `password` that is present but `undefined`, such as `data: process.env.DATA`, is refused with `BAD_OPTION`. So an
  * unset variable cannot turn off the disk, the port or authentication.
  *
- * @throws SmaltiError `BAD_OPTION` if an option is invalid, `ADDRESS_IN_USE` if a port is taken, a [`STORAGE_*`
- *   code](docs/reference/errors.md) if the data directory cannot be used, or `ABORTED` if `signal` aborts. After an error, nothing is left
+ * @throws SmaltiError `BAD_OPTION` if an option is invalid, `ADDRESS_IN_USE` if a port is taken, a `STORAGE_*`
+ *   code if the data directory cannot be used, or `ABORTED` if `signal` aborts. After an error, nothing is left
  *   open, except that an aborted start keeps its directory and ports until a pending `open` of the state machine has settled.
  */
 export function openSmalti(options?: Partial<MemberOptions> & { readonly machine?: never }): Promise<Smalti>;

@@ -49,6 +49,13 @@ export declare function close(options: {
 }): void;
 /** Closes all handles. */
 export declare function close(): void;
+/** Waits forever. */
+export declare function wait(): void;
+/**
+ * Waits for a time.
+ * @example wait(1)
+ */
+export declare function wait(ms: number): void;
 /** Undoes {@link close}. */
 export const reopen = open as typeof open;
 interface Sizes {
@@ -101,6 +108,7 @@ it.each([
   ['a bare link to an inherited member', 'the inherited [`close`](#baseclose)'],
   ['a bare link to a function', 'Undoes [`close`](#close)'],
   ['the ordinary overload first', '## close\n\n```typescript\nclose(): void'],
+  ['the overload with an example first', '## wait\n\n```typescript\nwait(ms: number): void'],
   ['an option with its overload', 'Closes with a reason.\n\n- `options.reason`: The reason.'],
   ['a long object type on several lines', '```typescript\ntotals: {\n  bytesReceivedFromAllPeers: number;\n'],
   ['parameters and errors', '- `options`: the settings.\n\n**Throws** Error if it is open.'],

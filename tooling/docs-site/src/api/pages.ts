@@ -60,11 +60,12 @@ function compareEntries(a: Entry, b: Entry): number {
   return rank(a) - rank(b) || a.name.localeCompare(b.name, 'en') || a.path.localeCompare(b.path, 'en');
 }
 
-/** Puts the overload with the fewest required arguments first. The sources must often declare that ordinary form last. */
+/** Puts the ordinary overload first, which the sources must often declare last. It has an example, or else the fewest required arguments. */
 function compareOverloads(a: SignatureReflection, b: SignatureReflection): number {
   const required = ({ parameters = [] }: SignatureReflection): number =>
     parameters.filter(({ flags }) => !flags.isOptional).length;
-  return required(a) - required(b);
+  const examples = ({ comment }: SignatureReflection): number => comment?.getTags('@example').length ?? 0;
+  return examples(b) - examples(a) || required(a) - required(b);
 }
 
 /** The keyword keeps the anchor of the type `GroupStatus` apart from that of the method `Group.status`. */
