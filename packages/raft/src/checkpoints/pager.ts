@@ -25,7 +25,7 @@ const RETRY_MS = 5_000;
 
 /** The dependencies of the pager. */
 export interface PagerDeps {
-  readonly context: Pick<GroupContext, 'platform' | 'consensus' | 'note' | 'wake'>;
+  readonly context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'note' | 'wake'>;
   readonly paging: ResolvedPaging;
   readonly store: SnapshotStore;
   readonly machine: Pick<AnyCheckedMachine, 'descriptor' | 'overlayBytes' | 'needsPaging'>;
@@ -326,7 +326,8 @@ export class Pager {
     if (this.#hasWarnedOfSoleVoter) return;
     const { context } = this.#deps;
     this.#hasWarnedOfSoleVoter = true;
-    if (votersOf(context.consensus.configuration).length !== 1) return;
+    const voters = votersOf(context.consensus.configuration);
+    if (voters.length !== 1 || voters[0] !== context.self) return;
     context.note(
       'warn',
       'this node is the only voter and uses paging, so its disk holds the only copy of the state: add voters, or take backups',

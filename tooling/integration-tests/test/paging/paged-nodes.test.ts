@@ -24,6 +24,11 @@ describe('paged nodes', () => {
     expect(cluster.ids.map((id) => cluster.paging(id)?.overlayBytes)).toEqual([0, undefined, 0]);
   });
 
+  it('warn of a single copy on the sole voter, and not on a node that joins it', async () => {
+    const { cluster } = await withLearner();
+    expect(cluster.logs.filter((line) => line.includes('only voter'))).toHaveLength(1);
+  });
+
   it('restart and catch up without appending an item', async () => {
     const emptySnapshot = vi.fn();
     const { cluster } = await setUp(3, undefined, () => Object.assign(counters(), { emptySnapshot }));
