@@ -74,6 +74,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'sync-kit/episode',
   ],
   'used only by a closing ephemeral voter, which the deployment scenarios test': ['raft/change-planner'],
+  'used only to close a refused plugin, before a node starts': ['raft/factories'],
   'used only by a state machine with calendar time, whose rules have their own tests': ['raft/calendar'],
   'an assumption about the rates of clocks, which bounds no resource': ['raft/group-time:MAX_DRIFT'],
   'a fraction of a sampled limit, or of the election timeouts': [
