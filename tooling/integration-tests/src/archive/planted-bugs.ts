@@ -13,7 +13,7 @@ export const BUGS: readonly Bug[] = [
   ...bugsFor(runUploadSeed, /a reported backup is lost/, {
     'no-second-listing': {
       what: 'An upload succeeds although a higher generation was started meanwhile',
-      seed: 60,
+      seed: 76,
       marks: {
         'highest-generation': 'generations.find((each) => each.generation === generation.generation)',
         ...ADOPTS_NEWER_CLAIMS,
@@ -21,7 +21,7 @@ export const BUGS: readonly Bug[] = [
     },
     'indices-not-compared': {
       what: "A deposed leader's older checkpoint supersedes a generation with a newer one",
-      seed: 3,
+      seed: 6,
       marks: { 'uploaded-index': 'Infinity', 'day-order': 'checkpoints', ...ADOPTS_NEWER_CLAIMS },
     },
     'stale-listing': {
