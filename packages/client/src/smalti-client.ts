@@ -35,6 +35,8 @@ export class SmaltiClient extends Collections implements AsyncDisposable {
    * An attempt that reaches no node, or whose ticket function throws, starts the count again, because waiting may help. A client with a
    * wrong password therefore stays `reconnecting` while one of its addresses is down. Its `reason`, its warnings and the timeouts of its
    * calls name the refusal.
+   *
+   * The promise never settles if the client is closed first.
    */
   readonly failed: Promise<SmaltiError>;
   readonly #connection: Connection;
@@ -56,7 +58,7 @@ export class SmaltiClient extends Collections implements AsyncDisposable {
     addConnectionListener(this.#connection, listener);
 
   /**
-   * Replaces the ticket without reconnecting.
+   * Replaces the ticket without reconnecting. While the client is offline, [no node compares the subjects](docs/reference/tickets.md#renewal).
    *
    * @throws SmaltiError `DENIED` if the new ticket is invalid or has another issuer or subject, or if the client connected without a
    *   ticket.
@@ -142,7 +144,7 @@ export class MachineClient<Command, Query, Result> implements AsyncDisposable {
     addConnectionListener(this.#connection, listener);
 
   /**
-   * Replaces the ticket without reconnecting.
+   * Replaces the ticket without reconnecting. While the client is offline, [no node compares the subjects](docs/reference/tickets.md#renewal).
    *
    * @throws SmaltiError `DENIED` if the new ticket is invalid or has another issuer or subject, or if the client connected without a
    *   ticket.

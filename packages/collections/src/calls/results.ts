@@ -33,6 +33,7 @@ export interface Changed {
 
 /** The result of `compareExchange`. */
 export interface Exchanged<V> {
+  /** The log index of the write, or of the state in which the comparison failed. */
   readonly at: number;
   /**
    * True if the write was made. `compareExchange` compares by deep equality, and also accepts `expected` in the form in which it would be

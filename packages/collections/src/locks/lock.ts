@@ -103,7 +103,7 @@ export class Lock {
     }
   }
 
-  /** Returns the current holders, in the order in which they got the lock. */
+  /** Returns the current holders, in the order in which they got the lock. The array is empty if the lock is free. */
   async holders(options: ReadOptions = {}): Promise<Holder[]> {
     const read = readOptions(this.#terms.where, options, READ_OPTIONS);
     const query = { op: 'holders', name: this.#terms.name } as const;

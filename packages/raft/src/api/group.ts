@@ -381,9 +381,9 @@ export interface GroupHandle<Command, Query, Result> extends AsyncDisposable {
    */
   execute(command: Command, options?: CommandOptions): Promise<Executed<Result>>;
   /**
-   * Executes an atomic run: either all commands are applied, consecutively, or none is. If the state machine rejects some, the others
-   * still take effect, and the call rejects with the first reason. `details.refused` then lists their zero-based positions, and `outcome`
-   * is `not-applied` only if all were rejected.
+   * Executes an atomic run: either all commands reach the state machine, consecutively, or none does. There is no rollback: if the machine
+   * rejects some, the others still take effect, and the call rejects with the first reason. `details.refused` then lists their zero-based
+   * positions, and `outcome` is `not-applied` only if all were rejected.
    *
    * The call resolves with the `results` in order, and the log indices `first` and `last`. It fails like {@link execute}, and with
    * `BAD_OPTION` if the group runs a service.

@@ -8,8 +8,8 @@ import type { PluginDescriptor } from '../descriptor.ts';
  * Called exactly once, and never synchronously. `error` is null on success.
  *
  * A store's method that takes `done` must call it, with `null` or an error first, and must not throw or reject. It may be `async`. The
- * node then stops if the promise resolves and `done` does not follow: after 8 seconds, or 5 minutes for `put` and if the store seems to
- * queue its work. Once a method has called `done` after its promise, it has no time limit. If a checkpoint store has not called `done`
+ * node then stops if the promise resolves and `done` does not follow in 8 seconds. The limit is 5 minutes for `put`, and for every method of a
+ * store that seems to queue its work. Once a method has called `done` after its promise, it has no time limit. If a checkpoint store has not called `done`
  * after 10 seconds, the node logs a warning that names the method.
  */
 export type StoreCallback<T = void> = (error: SmaltiError | null, value: T) => void;
