@@ -740,6 +740,17 @@ describe('retention', () => {
     expect(await expectRestore(replica, history, { index: 3 * 4 + 1 })).toBeNull();
   });
 
+  it('keeps the log from the earlier one if the last day begins between two checkpoints', async () => {
+    const replica = Object.assign(new Replica(new MemoryArchive()), { size: 1 });
+    await run(replica, 1);
+    const firstOfLastDay = replica.commit + 1;
+    await run(replica, 24);
+    replica.write(1, HOUR_MS / 2);
+    await replica.backUp();
+    const time = replica.now - 24 * HOUR_MS;
+    expect(await expectRestore(replica, await historyOf(replica), { time })).toBe(firstOfLastDay);
+  });
+
   it('leaves the common past to the original, if a copy has written first', async () => {
     const original = await replicaWithBackup();
     await original.backUp();
@@ -837,6 +848,27 @@ describe('retention', () => {
       checkpoints.some(({ index }) => index === 16),
     );
     expect(await ofOriginal?.find({ index: newest }, signal)).toBeNull();
+  });
+
+  it("does not add to the original a copy's checkpoint whose record shares only the common past", async () => {
+    const original = await replicaWithBackup();
+    const copy = original.copy();
+    const fork = original.commit;
+    const backUpAfterGap = async (replica: Replica, count: number, everyMs: number): Promise<number> => {
+      replica.write(count, everyMs);
+      const index = replica.checkpoint();
+      replica.compact();
+      await replica.upload([fork]);
+      return index;
+    };
+    const ofOriginal = await backUpAfterGap(original, 3, 1_000);
+    await backUpAfterGap(copy, 9, 100);
+    // The copy's next leader remembers nothing after the fork, and its checkpoint fits both histories by index and time.
+    const ofCopy = await backUpAfterGap(copy.copy(), 5, 1_000);
+    const histories = await listHistories(original);
+    const offered = histories.map(({ checkpoints }) => checkpoints.map(({ index }) => index));
+    expect(offered.filter((indexes) => indexes.includes(ofOriginal))).toEqual([[1, ofOriginal]]);
+    expect(offered.flat()).toContain(ofCopy);
   });
 
   it.each([

@@ -1,3 +1,4 @@
+import { SmaltiError } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import { MemoryArchive } from '@smalti/storage-memory';
 import { describe, expect, it } from 'vitest';
@@ -23,6 +24,7 @@ class Group {
   lead = 0;
   /** Whether every checkpoint fills a generation. */
   isBusy = true;
+  readonly archive: MemoryArchive;
   readonly #retention: Retention;
   readonly #client: ArchiveClient;
   /** The true time of each upload, by log index minus one. */
@@ -34,9 +36,9 @@ class Group {
     const { clock, random } = new Simulation().node('n1').ports;
     const wallNow = (): number => START + (this.#now + this.clockError) * HOUR_MS;
     const stamp = storeClock === 'its own' ? () => START + this.#now * HOUR_MS : wallNow;
-    const archive = new MemoryArchive(storeClock === 'no' ? {} : { clock: { wallNow: stamp } });
+    this.archive = new MemoryArchive(storeClock === 'no' ? {} : { clock: { wallNow: stamp } });
     const nodeClock = { now: () => clock.now(), setTimer: clock.setTimer.bind(clock), wallNow };
-    this.#client = new ArchiveClient(archive, { clock: nodeClock, random, hasher });
+    this.#client = new ArchiveClient(this.archive, { clock: nodeClock, random, hasher });
     this.#retention = retention;
   }
 
@@ -175,6 +177,29 @@ it("keeps backups by calendar time, although the leader's own clock is still wro
   group.lead = YEAR;
   await group.run(DAY + 4);
   expect(await group.kept()).toEqual([70, 84, 94, 112]);
+});
+
+it('keeps the last checkpoint of a day, although a later manifest arrives without its packs', async () => {
+  const group = new Group('no', { generations: 1, days: 2 });
+  await group.run(20);
+  const { archive } = group;
+  const put = archive.put.bind(archive);
+  const delayed = new Map<string, Uint8Array>();
+  archive.put = async (key, bytes, ...rest) => {
+    if (!key.includes('/manifests/')) return await put(key, bytes, ...rest);
+    delayed.set(key, bytes);
+    // Another writer deletes the incomplete generation while its manifest is in flight.
+    const generation = key.slice(0, key.indexOf('/manifests/'));
+    for (const each of archive.objects.keys()) if (each.startsWith(generation)) archive.objects.delete(each);
+    throw new SmaltiError('ARCHIVE_FAILED', 'connection lost');
+  };
+  await expect(group.run(2)).rejects.toThrow('connection lost');
+  archive.put = put;
+  await group.run(4);
+  for (const [key, bytes] of delayed) await put(key, bytes, signal);
+  expect(await group.kept()).toEqual([20, 22, 26]);
+  await group.run(2);
+  expect(await group.kept()).toEqual([20, 28]);
 });
 
 describe('a clock that stays a year ahead', () => {

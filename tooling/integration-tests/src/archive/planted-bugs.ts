@@ -203,6 +203,21 @@ export const BUGS: readonly Bug[] = [
       marks: { 'late-manifest': 'false' },
       symptom: /whose manifest arrives after the next leader/,
     },
+    'step-in-gap-ignored': {
+      what: 'A restore by time ignores that the clock was set back in a gap of the archived log',
+      marks: { 'repeats-in-gap': 'false' },
+      symptom: /may have shown it again in a gap of the log/,
+    },
+    'common-past-proves-lineage': {
+      what: 'A record that shares only the common past with two histories joins the wrong one',
+      marks: { 'common-end': '0' },
+      symptom: /whose record shares only the common past/,
+    },
+    'log-starts-late': {
+      what: 'The kept log begins at the first checkpoint of the last 24 hours, instead of the one before',
+      marks: { 'log-start': '1 + lastBefore(starts, since(DAY_MS))' },
+      symptom: /the last day begins between two checkpoints/,
+    },
   }),
   ...bugsFor(runRestoreSeed, /cannot be restored|restores to a state that no cluster had/, {
     'gap-offered': {
@@ -238,12 +253,6 @@ export const BUGS: readonly Bug[] = [
       marks: { 'applied-lead': 'status.clock.leadMs' },
       symptom: /wrong time|a time restores the wrong state/,
     },
-    'step-in-gap-ignored': {
-      what: 'A restore by time ignores that the clock was set back in a gap of the archived log',
-      seed: 210,
-      marks: { 'repeats-in-gap': 'false' },
-      symptom: /a time restores the wrong state/,
-    },
     'later-skip-dropped': {
       what: 'A restore copies a command without the later entry that skips it',
       marks: { 'later-skips': '[]' },
@@ -251,22 +260,14 @@ export const BUGS: readonly Bug[] = [
     },
     'no-last-flush': {
       what: 'A leader that loses its quorum does not upload its last entries',
-      seed: 13,
+      seed: 20,
       marks: { 'last-flush': 'null' },
       symptom: /the last committed entry is not archived/,
     },
   }),
-  ...bugsFor(runRestoreSeed, /a history mixes the states of two clusters/, {
-    'common-past-proves-lineage': {
-      what: 'A record that shares only the common past with two histories joins the wrong one',
-      seed: 34245552,
-      marks: { 'common-end': '0' },
-    },
-  }),
-  ...bugsFor(runRestoreSeed, /the last checkpoint of a day is lost/, {
+  ...bugsFor('packages/backup/test/retention.test.ts', /a later manifest arrives without its packs/, {
     'late-manifest-kept': {
       what: 'A manifest without packs is kept as the last checkpoint of its day',
-      seed: 34245592,
       marks: { 'has-packs': 'true' },
     },
   }),
@@ -275,11 +276,6 @@ export const BUGS: readonly Bug[] = [
       what: 'Retention deletes generations of the last 24 hours',
       seed: 5,
       marks: { 'last-day': '[]' },
-    },
-    'log-starts-late': {
-      what: 'The kept log begins at the first checkpoint of the last 24 hours, instead of the one before',
-      seed: 10,
-      marks: { 'log-start': '1 + lastBefore(starts, since(DAY_MS))' },
     },
     'drops-not-kept': {
       what: 'Retention deletes the state before a mistaken deletion',
