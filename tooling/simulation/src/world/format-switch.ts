@@ -99,6 +99,8 @@ export class FormatSwitch implements Checker {
     if (configuration == null) return false;
     const members = membersOf(configuration).map(({ id }) => this.#world.member(id));
     if (members.some(({ lost, notStarted }) => lost || notStarted)) return true;
+    // Without the autopilot, the incarnation on a lost disk stays a member until an operator removes it.
+    if (members.length > new Set(members).size && !this.#world.settings.autopilot) return true;
     return this.#settings.format === null && members.every(({ paged }) => paged === null);
   }
 
