@@ -60,7 +60,9 @@ export function chooseFormat(
   if (requests.length === 0 && !own.isFormatExplicit) return { format };
   for (const [key, report] of reports) {
     const reason = reasonToWait(report);
-    if (reason !== null) return { format, waitsFor: `${memberId(key)}, which ${reason}` };
+    if (reason === null) continue;
+    const isIdShared = [...reports.keys()].filter((other) => memberId(other) === memberId(key)).length > 1;
+    return { format, waitsFor: `${isIdShared ? key : memberId(key)}, which ${reason}` };
   }
   const from = last ?? format;
   const target = own.isFormatExplicit ? own.format : targetFormat(from);

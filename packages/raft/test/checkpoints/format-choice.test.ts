@@ -40,6 +40,13 @@ describe('with the default format, a leader', () => {
     expect(choose(partial('20'), [paged(request), paged('30')])).toEqual({ format: partial('20') });
   });
 
+  it('names the incarnation that it waits for if two members share an id', () => {
+    const [lost, running] = [key('n1', 1), key('n1', 2)];
+    const reports = new Map<typeof lost, Report>().set(running, paged('all')).set(lost, null);
+    const { waitsFor } = chooseFormat({ format: OLD, isFormatExplicit: false }, OLD, reports);
+    expect(waitsFor).toBe(`${lost}, which has not reported to this leader`);
+  });
+
   it.each([
     [null, 'has not reported'],
     [{ format: 0 }, 'keeps no checkpoints'],
