@@ -15,7 +15,7 @@ export function nodeReport(
   roundTrips: Readonly<Record<string, number>>,
 ): NodeReport {
   const { id, incarnation, role, term, leader, committed, applied, log, sync } = status;
-  const catchUp = events.catchUp(sync?.session?.progress ?? null);
+  const catchUp = events.catchUp(sync?.session?.progress ?? null, service.online);
   const chosenStrategy = sync?.session?.chosenStrategy;
   return {
     id,

@@ -33,6 +33,7 @@ export class RecentEvents {
   #leader: { readonly id: string | null; readonly since: number } | null = null;
   #syncSession: SyncSession | null = null;
   #isDiskFull = false;
+  #wentOfflineAt = 0;
 
   /** @param sources returns the number of entries or chunks that sync sessions have received from each peer so far. */
   constructor(self: string, sources: () => CountsByPeer, now: () => number = () => performance.now()) {
@@ -46,6 +47,7 @@ export class RecentEvents {
     if (event.type === 'disk') this.#isDiskFull = event.full;
     if (event.type === 'catch-up') this.#onCatchUpEvent(event);
     if (event.type === 'unbonded') this.#disconnectedPeers.add(event.peer);
+    if (event.type === 'online' && !event.online) this.#wentOfflineAt = this.#now();
     if (event.type === 'online' && event.online) this.#downgradeTransferEvents(event.time);
     // The first connection to a peer at startup is not worth reporting.
     if (event.type === 'bonded' && !this.#disconnectedPeers.delete(event.peer)) return;
@@ -73,14 +75,16 @@ export class RecentEvents {
   }
 
   /**
-   * Returns the running sync session, or one that has just ended.
+   * Returns the running sync session, or one that has just ended. An ended session does not expire while the node stays offline, because
+   * the node may still be applying the entries that it fetched.
    * @param progress the current progress of a running session.
    */
-  catchUp(progress: SyncProgress | null): CatchUpReport | null {
+  catchUp(progress: SyncProgress | null, isOnline = true): CatchUpReport | null {
     const session = this.#syncSession;
     if (session === null) return null;
     const { report, since, until } = session;
-    if (until !== null && this.#now() - until > SESSION_VISIBLE_MS) return null;
+    const lastOnlineAt = isOnline ? this.#now() : this.#wentOfflineAt;
+    if (until !== null && lastOnlineAt - until > SESSION_VISIBLE_MS) return null;
     const now = until === null && progress !== null ? progressReport(progress) : {};
     return { ...report, ...now, tookMs: Math.round((until ?? this.#now()) - since) };
   }

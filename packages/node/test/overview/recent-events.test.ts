@@ -106,6 +106,18 @@ describe('a catch-up session', () => {
     expect(events.catchUp(null)).toBeNull();
   });
 
+  it('stays visible until the node is online, and does not return in a later outage', () => {
+    const strategy = 'replay';
+    emit({ type: 'catch-up', stage: 'opened', strategy, position: cursor(1, 5), ceiling: toIndex(9) });
+    emit({ type: 'catch-up', stage: 'done', strategy });
+    now += 60_000;
+    expect(events.catchUp(null, false)).toMatchObject({ outcome: 'done', tookMs: 0 });
+    emit({ type: 'online', online: true });
+    expect(events.catchUp(null, true)).toBeNull();
+    emit({ type: 'online', online: false });
+    expect(events.catchUp(null, false)).toBeNull();
+  });
+
   it.each([
     ['as done if the leader has sent the rest', [], { outcome: 'done', bytesDone: 40 }],
     ['as ended if the disk is full', [true], { outcome: 'ended', bytesDone: 10 }],
