@@ -26,7 +26,8 @@ export interface Example {
 }
 
 const packageFolder = join(import.meta.dirname, '..');
-const runTimeoutMs = 30_000;
+/** This limit only ends an example that hangs. One that starts three nodes can take half a minute on a busy machine. */
+const runTimeoutMs = 180_000;
 
 /** Reads the hand-written documents. */
 export function readDocuments(root: string): SourceFile[] {

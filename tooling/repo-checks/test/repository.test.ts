@@ -36,7 +36,7 @@ describe('this repository', () => {
   });
 
   it('has examples that compile, and in a thorough run also run if they are marked to', {
-    timeout: 120_000,
+    timeout: THOROUGH ? 600_000 : 120_000,
   }, () => {
     const documents = [...readDocuments(repositoryRoot), ...readComments(repositoryRoot)];
     const examples = documents
