@@ -21,11 +21,17 @@ import { vmWatchdog } from './watchdog.ts';
 
 /** The platform ports, which are the interfaces to the host. */
 export interface NodePlatform {
+  /** Provides timers, the monotonic time and the wall clock. */
   readonly clock: Clock;
+  /** Defers work to the end of this event loop turn, or to the next turn. */
   readonly scheduler: Scheduler;
+  /** Provides the randomness for ids, nonces and election timeouts. */
   readonly random: Random;
+  /** Computes hashes and checksums. */
   readonly hasher: Hasher;
+  /** Receives the node's log messages. */
   readonly logger: Logger;
+  /** Receives the node's metrics. */
   readonly meter: Meter;
   /** Always set by {@link nodePlatform}. */
   readonly compressor?: Compressor;
@@ -37,7 +43,14 @@ export interface NodePlatform {
     | ((ms: number, work: () => void, onPromise?: (promise: Promise<unknown>) => void) => boolean)
     | undefined;
   /** The used bytes and the limit of the heap, both without the young generation. Always set by {@link nodePlatform}. */
-  readonly heap?: { readonly lasting: number; readonly limit: number } | undefined;
+  readonly heap?:
+    | {
+        /** The bytes in use, without the young generation. */
+        readonly lasting: number;
+        /** The size to which `lasting` can grow, in bytes. */
+        readonly limit: number;
+      }
+    | undefined;
   /** Opens a directory as a disk, and creates it if needed. Always set by {@link nodePlatform}. */
   readonly openDisk?: ((directory: string) => Promise<Disk>) | undefined;
 }

@@ -16,7 +16,9 @@ import { type LoggerLike, toLogger } from '@smalti/platform-node';
 
 /** The platform services that the typed API needs. */
 export interface CollectionsPlatform {
+  /** Provides the time and the timers. */
   readonly clock: Clock;
+  /** Provides the randomness for ids and retry delays. */
   readonly random: Random;
   /** Receives the log: `console`, pino, winston or a `Logger`. */
   readonly logger: LoggerLike;

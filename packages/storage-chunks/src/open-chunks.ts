@@ -36,11 +36,17 @@ export interface OpenChunks {
   readonly disk: Disk;
   /** The node and group that own the directory, or will own it if it is new. */
   readonly owner: ChunksOwner;
+  /** Provides the time and the timers. */
   readonly clock: Clock;
+  /** Defers work to the end of this event loop turn, or to the next turn. */
   readonly scheduler: Scheduler;
+  /** Computes the hashes of chunks and the checksums of the files. */
   readonly hasher: Hasher;
+  /** Receives the store's log messages. By default, they are dropped. */
   readonly logger?: Logger;
+  /** Receives the store's metrics. By default, they are dropped. */
   readonly meter?: Meter;
+  /** Overrides the store's default settings. */
   readonly options?: ChunksOptions;
 }
 

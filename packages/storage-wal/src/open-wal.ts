@@ -30,12 +30,19 @@ export interface OpenWal {
   readonly disk: Disk;
   /** The node that owns the directory, or will own it if it is new. */
   readonly node: PeerId;
+  /** Provides the time and the timers. */
   readonly clock: Clock;
+  /** Defers work to the end of this event loop turn, or to the next turn. */
   readonly scheduler: Scheduler;
+  /** Generates random values, such as the incarnation of a new store. */
   readonly random: Random;
+  /** Computes the checksums of the files. */
   readonly hasher: Hasher;
+  /** Receives the store's log messages. By default, they are dropped. */
   readonly logger?: Logger;
+  /** Receives the store's metrics. By default, they are dropped. */
   readonly meter?: Meter;
+  /** Overrides the store's default settings. */
   readonly options?: WalOptions;
   /**
    * Called with the groups of a verified directory, before anything in it is changed. Throw to refuse the directory. Not called

@@ -1,4 +1,4 @@
-import { publishedPackages, readRepository, repositoryRoot } from '@smalti/repo-checks';
+import { publishedPackages, readDocuments, readRepository, repositoryRoot } from '@smalti/repo-checks';
 import { expect, it } from 'vitest';
 import { readApi } from '../src/api/entries.ts';
 import { findMissingComments } from '../src/api/missing-comments.ts';
@@ -21,4 +21,16 @@ it.each(['timing', 'limits', 'checkpoints'])('the option %s has typed fields', (
 
 it('every public function, method and option has a doc comment', () => {
   expect(findMissingComments(api)).toEqual([]);
+});
+
+it('every value that an example for users imports has an entry', () => {
+  const listed = new Set(api.entries.flatMap(({ exports }) => exports.map(({ name }) => name)));
+  // The messages between nodes are not part of the API.
+  const imported = readDocuments(repositoryRoot)
+    .filter(({ path }) => !/^(tooling|docs\/internals|packages\/wire)\//.test(path))
+    .flatMap(({ text }) => [...text.matchAll(/^import \{([^}]+)\} from '@?smalti[/']/gm)])
+    .flatMap(([, names = '']) => names.split(',').map((each) => each.trim().split(' ')[0]))
+    .filter((name) => name !== '' && name !== 'type');
+  expect(imported).toContain('openSmalti');
+  expect(imported.filter((name = '') => !listed.has(name))).toEqual([]);
 });

@@ -5,6 +5,7 @@ import type { SuiteCase } from '../suite/suite-case.ts';
 
 /** An empty archive, and control over the storage behind it. */
 export interface ArchiveHarness {
+  /** The archive under test. */
   readonly archive: CheckpointArchive;
   /** The number of keys in one page of a listing. The suite stores more keys than fit in one page. Default: 1,000. */
   readonly pageKeys?: number;

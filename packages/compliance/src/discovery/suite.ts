@@ -5,6 +5,7 @@ import type { SuiteCase } from '../suite/suite-case.ts';
 
 /** A discovery plugin, and the source that it queries. */
 export interface DiscoveryHarness {
+  /** The discovery plugin under test. */
   readonly discovery: Discovery;
   /** Replaces the registered addresses. Resolves when lookups can see them. */
   publish(addresses: readonly string[]): Promise<void>;

@@ -42,6 +42,7 @@ export interface LogStoreHarness extends StoreFiles {
 
 /** Creates the harnesses that the suite tests. */
 export interface LogStoreFactory {
+  /** The optional abilities to test. Cases that need any other are skipped. */
   readonly abilities: readonly LogStoreAbility[];
   /** Creates a fresh, isolated medium. Where possible, the same seed should give the same behaviour. */
   create(seed: number): Promise<LogStoreHarness>;

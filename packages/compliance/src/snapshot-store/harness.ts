@@ -42,6 +42,7 @@ export interface SnapshotStoreHarness extends StoreFiles {
 
 /** Creates the harnesses that the suite tests. */
 export interface SnapshotStoreFactory {
+  /** The optional abilities to test. Cases that need any other are skipped. */
   readonly abilities: readonly SnapshotStoreAbility[];
   /** Creates a fresh, isolated medium. The same seed must give the same behaviour. */
   create(seed: number): Promise<SnapshotStoreHarness>;

@@ -15,6 +15,7 @@ export type StateMachineAbility = 'rejects' | 'batches' | 'group-commit' | 'time
 
 /** Creates the state machines, commands and queries that the suite uses. */
 export interface StateMachineFactory<Command, Query, Result> {
+  /** The optional abilities to test. Cases that need any other are skipped. */
   readonly abilities: readonly StateMachineAbility[];
   /** Creates an empty state machine that shares no state with other instances. The suite calls its `close` at the end of the case. */
   create(): StateMachine<Command, Query, Result>;

@@ -29,6 +29,7 @@ export type Lie<Message> = (message: Message, earlier: readonly Message[]) => re
 
 /** Creates the strategies that the suite tests. */
 export interface StateSyncFactory<Message> {
+  /** The optional abilities to test. Cases that need any other are skipped. */
   readonly abilities: readonly StateSyncAbility[];
   /**
    * Creates the strategy for `node`. It is called each time the node's process starts, and must return a fresh instance that shares

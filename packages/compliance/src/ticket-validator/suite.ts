@@ -5,6 +5,7 @@ import type { SuiteCase } from '../suite/suite-case.ts';
 
 /** A ticket validator, and the issuer of its tickets. */
 export interface TicketValidatorHarness {
+  /** The validator under test. */
   readonly validator: TicketValidator;
   /** Returns a ticket with these claims, which the validator trusts. The expiry is a whole second. */
   issue(claims: TicketClaims): Promise<string>;

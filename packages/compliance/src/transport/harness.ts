@@ -10,8 +10,11 @@ export type TransportAbility = 'kill' | 'break';
 
 /** An isolated network for one case. */
 export interface TransportHarness {
+  /** The clock on which the transports run. */
   readonly clock: Clock;
+  /** Provides the randomness for the cases. */
   readonly random: Random;
+  /** Computes the hashes for the credentials of the cases. */
   readonly hasher: Hasher;
   /** Starts a node, and resolves once it is listening. Running nodes have unique names. */
   start(name: string, limits?: Partial<BondLimits>): Promise<Transport>;
@@ -29,6 +32,7 @@ export interface TransportHarness {
 
 /** Creates the harnesses that the suite tests. */
 export interface TransportFactory {
+  /** The optional abilities to test. Cases that need any other are skipped. */
   readonly abilities: readonly TransportAbility[];
   /** Resolves with a new harness for one case. */
   create(): Promise<TransportHarness>;

@@ -14,6 +14,7 @@ export interface ErrorFacts {
   readonly retryable?: boolean;
   /** Becomes {@link SmaltiError.outcome}. */
   readonly outcome?: Outcome;
+  /** The underlying error. */
   readonly cause?: unknown;
   /** Machine-readable details, such as a file, offset, flag or peer. */
   readonly details?: Readonly<Record<string, unknown>>;

@@ -81,7 +81,12 @@ export interface KvContext {
 /** Runs a script on a fork (the leader's copy of the machine), and returns its effects. */
 type Evaluate = (request: ScriptRequest, target: ScriptTarget) => ScriptEffects;
 
-/** The state machine of the key-value server. Keys and values are binary-safe, and commands have Redis semantics. */
+/**
+ * The state machine of the collections and the key-value server. Keys and values are binary-safe, and commands have Redis semantics.
+ *
+ * Pass a new instance to `node.join`, and then the same instance to {@link openCollections} or {@link openServers}. From then on, only the
+ * group may apply commands to it.
+ */
 export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvResult> {
   readonly descriptor = Object.freeze({
     name: '@smalti/node-cluster',
@@ -517,6 +522,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
       : earlierDeadline(deadline, queueDeadline(this.#mainDatabase.system, version));
   }
 
+  /** Answers a query from this replica's current state. Failures are returned as error results. */
   query(query: KvQuery): KvResult {
     return this.#entryBudget.withFreshBudget(() =>
       operationOf(query.op).run(this.#liveDatabases.at(query.db), query),

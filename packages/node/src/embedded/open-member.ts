@@ -14,7 +14,9 @@ import { StartLogger, waitForGroup, waitForVersion } from './wait-for-group.ts';
 
 /** A node that has joined its group. */
 export type Member<Machine extends AnyStateMachine = KvMachine> = KvNode<Machine> & {
+  /** The group, which executes commands and queries. */
   readonly group: GroupOf<Machine>;
+  /** The calls on which the typed API is built. */
   readonly calls: CallsTo<Machine>;
 };
 

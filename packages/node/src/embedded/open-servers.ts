@@ -14,7 +14,9 @@ import { optionSettings } from './member-options.ts';
 
 /** A group that a program has joined, and the machine that it joined with. */
 export interface JoinedGroup {
+  /** The group that `node.join` returned. */
   readonly group: KvGroup;
+  /** The instance that was passed to `node.join`. */
   readonly machine: KvMachine;
 }
 

@@ -146,6 +146,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     this.node = { id, version: VERSION, listen, resp: resp ?? '', http: http ?? '' };
   }
 
+  /** This node's instance of the state machine. */
   get machine(): Machine {
     return this.#machineHost.machine.inner as Machine;
   }

@@ -21,7 +21,9 @@ export interface NodeDeps {
   readonly heap?: Heap;
   /** Creates the stores of a node without a data directory. By default they are new and empty. */
   readonly memoryStores?: (platform: Platform) => {
+    /** The log store. */
     readonly log: LogStore;
+    /** The checkpoint store. */
     readonly checkpoints: SnapshotStore;
   };
 }

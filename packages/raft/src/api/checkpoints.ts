@@ -12,8 +12,8 @@ export interface Checkpoints {
   /** Returns the checkpoints on this node's disk, oldest first. Some may not be agreed yet. Empty if this node keeps none. */
   list(): readonly Manifest[];
   /**
-   * Asks the group for a checkpoint that includes everything this node has applied. Resolves with its log position and root hash, `{
-   * marker, root }`, when it is agreed and completely stored on this node, or immediately if nothing has changed since the last one.
+   * Asks the group for a checkpoint that includes everything this node has applied. Resolves with its log position and root hash,
+   * `{ marker, root }`, when it is agreed and completely stored on this node, or immediately if nothing has changed since the last one.
    * Concurrent calls on any nodes share one checkpoint. The call waits until a majority of voters with checkpoint stores is available.
    *
    * Rejects with `CHECKPOINT_FAILED` if no agreement is reached, `DIVERGED` if this node's state differs from the majority's, `BAD_OPTION`

@@ -313,6 +313,7 @@ export interface Fed {
 
 /** The maximum staleness of an answer, in milliseconds; at least 0. */
 export interface MaxAge {
+  /** The maximum staleness, in milliseconds. */
   readonly maxAgeMs: number;
 }
 

@@ -21,7 +21,9 @@ export interface LeaveOptions extends AdminOperationOptions {
 
 /** A node to add to the group. */
 export interface NewMember {
+  /** The node's id. */
   readonly id: PeerId | string;
+  /** The incarnation of the node's log store, which its status shows. */
   readonly incarnation: Incarnation | string;
   /** The address at which other members dial the node. */
   readonly address: string;

@@ -3,6 +3,7 @@ import type { DiskOperation, DiskOperationKind } from './disk-operation.ts';
 
 /** A failure to inject into future disk operations. */
 export interface PlannedFault {
+  /** The kind of operation that fails. */
   readonly kind: DiskOperationKind;
   /** The error code. The default is `io`. */
   readonly code?: DiskErrorCode;

@@ -22,10 +22,15 @@ export interface SimNodeOptions {
 
 /** The ports of one process. They stop working when the process dies. */
 export interface SimPorts {
+  /** Provides virtual time, and timers that end with the process. */
   readonly clock: Clock;
+  /** Defers work, which is dropped if the process ends first. */
   readonly scheduler: Scheduler;
+  /** Provides randomness that is derived from the simulation's seed. */
   readonly random: Random;
+  /** Computes hashes and checksums. */
   readonly hasher: Hasher;
+  /** The process's access to the node's simulated disk. */
   readonly disk: Disk;
 }
 
@@ -36,6 +41,7 @@ export interface SimPorts {
 export class SimNode {
   /** Identifies the node in the simulation. */
   readonly name: string;
+  /** The error of this node's wall clock, which a test may change. */
   readonly wall: WallClock = { offset: 0, drift: 0 };
   /** The node's disk, with fault injection. It outlives the node's processes. */
   readonly disk: SimDisk;
@@ -69,14 +75,17 @@ export class SimNode {
     return this.#ports;
   }
 
+  /** The clock of the node's current process. */
   get clock(): Clock {
     return this.#ports.clock;
   }
 
+  /** The scheduler of the node's current process. */
   get scheduler(): Scheduler {
     return this.#ports.scheduler;
   }
 
+  /** The seeded randomness of the node's current process. */
   get random(): Random {
     return this.#ports.random;
   }

@@ -13,7 +13,9 @@ export class SimProcess {
   readonly node: string;
   /** 1 for the node's first process, incremented at each restart. */
   readonly epoch: number;
+  /** Provides virtual time, and timers that end with the process. */
   readonly clock: Clock;
+  /** Defers work, which is dropped if the process ends first. */
   readonly scheduler: Scheduler;
   readonly #sim: Simulation;
   readonly #wallClock: WallClock;

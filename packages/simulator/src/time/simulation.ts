@@ -53,6 +53,7 @@ export class Simulation {
   readonly seed: number | string;
   /** Randomness for the test itself, and for anything that does not belong to a node. */
   readonly random: SimRandom;
+  /** The simulated network between the nodes. */
   readonly network: SimNetwork;
   /** The true wall clock at virtual time 0. */
   readonly wallStart: number;
@@ -91,6 +92,7 @@ export class Simulation {
     return this.#digest.toString();
   }
 
+  /** All nodes, in the order of their creation. */
   get nodes(): readonly SimNode[] {
     return [...this.#nodes.values()];
   }

@@ -27,9 +27,11 @@ import { packNumber } from './pack.ts';
 
 /** The owner of a checkpoint directory: one group on one node. */
 export interface ChunksOwner {
+  /** The id of the node that owns the store. */
   readonly node: PeerId;
   /** The incarnation of the node's log. A node that has lost its log must not reuse these checkpoints. */
   readonly incarnation: Incarnation;
+  /** The id of the group whose checkpoints the store holds. */
   readonly group: GroupId;
 }
 

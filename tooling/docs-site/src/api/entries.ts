@@ -12,7 +12,7 @@ import {
   type SomeType,
 } from 'typedoc';
 import ts from 'typescript';
-import { OPAQUE_TYPES, SELECTED_EXPORTS } from './subjects.ts';
+import { OPAQUE_TYPES, SELECTED_EXPORTS, SELECTED_MEMBERS } from './subjects.ts';
 
 /** A function, constant, type or member, which gets one heading in the reference. */
 export interface Entry {
@@ -200,6 +200,7 @@ class ConvertedApi implements Api {
       (each) => ts.isTypeAliasDeclaration(each) && ts.isMappedTypeNode(each.type) && !each.typeParameters,
     );
     const isListed = (member: DeclarationReflection): boolean => {
+      if (SELECTED_MEMBERS[name]?.includes(member.name) === false) return false;
       const isConstructor = member.kindOf(ReflectionKind.Constructor);
       // A program cannot construct a class that is exported only as a type.
       if ((isConstructor || member.flags.isStatic) && !isValue) return false;

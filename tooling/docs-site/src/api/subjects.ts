@@ -11,10 +11,19 @@ export const API_INDEX = `${API_FOLDER}/README.md`;
  */
 const UNLISTED = /\/internal$|^create-|^@smalti\/(cli|collections|keyspace|node|server|wire)(\/|$)/;
 
-/** These exports of unlisted entry points do get entries, because a program with a composed node calls them. */
+/** These exports of unlisted entry points do get entries, because the documentation tells programs to use them. */
 export const SELECTED_EXPORTS: Readonly<Record<string, readonly string[]>> = {
-  '@smalti/node': ['adaptMeter', 'adaptTracer'],
-  '@smalti/server': ['adaptMeter', 'adaptTracer', 'openServers'],
+  '@smalti/cli': ['runCommand'],
+  '@smalti/keyspace': ['KvMachine'],
+  '@smalti/node': ['adaptMeter', 'adaptTracer', 'KvMachine', 'openMember'],
+  '@smalti/server': ['adaptMeter', 'adaptTracer', 'KvMachine', 'openMember', 'openServers', 'protocols'],
+  '@smalti/server/command': ['runCommand'],
+};
+
+/** Only these members of these classes get entries. The others serve the runtime and the protocol servers. */
+export const SELECTED_MEMBERS: Readonly<Record<string, readonly string[]>> = {
+  KvMachine: ['constructor', 'apply', 'query', 'size', 'memory', 'time'],
+  KvNode: ['machine', 'failed', 'removed', 'close', 'leave'],
 };
 
 /** Public signatures name these types, but a program only passes their values on. They get no entries. */
@@ -22,7 +31,6 @@ export const OPAQUE_TYPES: ReadonlySet<string> = new Set([
   // The encoded operations of the key-value machine.
   'KvCommand',
   'KvCondition',
-  'KvMachine',
   'KvPlainCommand',
   'KvQuery',
   'KvResult',
@@ -31,11 +39,15 @@ export const OPAQUE_TYPES: ReadonlySet<string> = new Set([
   'SettingKey',
   // Collaborators of exported classes.
   'AttachedGroup',
+  'CallsTo',
   'CheckedMachine',
   'Dial',
+  'Evaluate',
+  'Heap',
   'IdlePacer',
   'LinkSession',
   'OpenSession',
+  'Protocols',
   'RefusalReporter',
   'Subtree',
   // Structural copies of types that have entries, or that OpenTelemetry documents.
@@ -77,7 +89,16 @@ const subject = (name: string, title: string, ...sources: string[]): Subject => 
 });
 
 export const SUBJECTS: readonly Subject[] = [
-  subject('smalti', 'Opening a member', 'smalti/', 'node/', 'server/', 'collections/facade/'),
+  subject(
+    'smalti',
+    'Opening a member',
+    'smalti/',
+    'node/',
+    'server/',
+    'cli/',
+    'collections/facade/',
+    'keyspace/machine/machine',
+  ),
   subject('collections', 'Collections and transactions', 'collections/', 'keyspace/'),
   subject(
     'coordination',

@@ -91,6 +91,7 @@ export class ChunkPlan {
     return this.#inFlight.size + (this.#isRootTaken && this.#root === null ? 1 : 0);
   }
 
+  /** The total, added and reused bytes so far. */
   get bytes(): PlanBytes {
     return { total: this.#totalBytes, added: this.#addedBytes, reused: this.#reusedBytes };
   }

@@ -92,6 +92,7 @@ export class SessionTable {
     return this.#bytes;
   }
 
+  /** The table's current state, without its sessions. */
   get head(): SessionTableHead {
     return { time: this.#time, stamp: this.#lastStamp, floor: this.#minOpenedAt };
   }

@@ -82,7 +82,12 @@ export interface DiskFaults {
  */
 export function openStore<Store>(
   steps: Steps<Store>,
-  ports: { readonly disk: Disk; readonly scheduler: Scheduler },
+  ports: {
+    /** The disk that holds the store. */
+    readonly disk: Disk;
+    /** Defers work between the steps. */
+    readonly scheduler: Scheduler;
+  },
   faults: DiskFaults,
   done?: StoreCallback<Store | null>,
 ): Promise<Store> | undefined {

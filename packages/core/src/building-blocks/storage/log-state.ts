@@ -8,6 +8,7 @@ import { bringsConfiguration, LogIndex } from './log-index.ts';
  * log that must be visible immediately. The arrays it exposes are never mutated.
  */
 export class LogState extends LogIndex<Entry> {
+  /** The current hard state, which includes the term and the vote. */
   hardState: HardState = NO_HARD_STATE;
   /** The total size of the frames, in bytes. */
   bytes = 0;

@@ -28,6 +28,7 @@ export interface ArchivedChunks {
 
 /** One request to the archive. */
 export interface ChunkRead {
+  /** The names of the chunks that this read fetches. */
   readonly names: readonly ChunkName[];
   /** The size of the response, including the gaps between the chunks. */
   readonly bytes: number;

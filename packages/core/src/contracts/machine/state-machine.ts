@@ -14,7 +14,9 @@ export interface ApplyContext {
    * Entries with equal times are ordered by index.
    */
   readonly time: number;
+  /** The group's id. */
   readonly group: GroupId;
+  /** The network's id. */
   readonly network: NetworkId;
   /**
    * The state machine version that is active at this entry, between `oldestVersion` and `version`. The state machine must behave as that

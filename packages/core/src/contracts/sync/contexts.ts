@@ -12,7 +12,9 @@ import type { AnyStateMachine } from './state-sync.ts';
 
 /** A read-only view of the log. */
 export interface LogView {
+  /** The position just before the log's first entry. */
   readonly base: Cursor;
+  /** The position of the last entry, or `base` if there is none. */
   readonly last: Cursor;
   /** The inclusive range of entries that can be read now, or null if there are none. */
   readonly available: { readonly first: Index; readonly last: Index } | null;
@@ -47,13 +49,17 @@ export interface SyncContext<Machine extends AnyStateMachine, Message> {
    * snapshot's `release` are always available.
    */
   readonly machine: Readonly<Machine>;
+  /** A read-only view of this node's log. */
   readonly log: LogView;
   /** The position of the newest entry that this node holds and knows to be committed. */
   readonly committed: Cursor;
   /** The checkpoints on this node, or null if this node keeps none. */
   readonly snapshots: SnapshotView | null;
+  /** This node's id. */
   readonly localId: PeerId;
+  /** The group's id. */
   readonly groupId: GroupId;
+  /** The network's id. */
   readonly networkId: NetworkId;
   /**
    * The peers that currently have a bond (an authenticated channel) with this node, ordered by id.
@@ -61,12 +67,15 @@ export interface SyncContext<Machine extends AnyStateMachine, Message> {
    * A session's context omits the peers that are known to lack the strategy.
    */
   readonly bonds: readonly PeerIdentity[];
+  /** Provides the monotonic time. */
   readonly clock: Pick<Clock, 'now'>;
+  /** Provides randomness, which is reproducible in a simulation. */
   readonly random: Pick<Random, 'next'>;
   /** The hasher for verifying checkpoint chunks. */
   readonly hasher: Hasher;
   /** A warning with the same text and the same `peer` field is logged at most every ten seconds. */
   readonly logger: Logger;
+  /** The group's timing, from which a strategy derives its timeouts. */
   readonly timing: SyncTiming;
   /** The maximum encoded size of a message for `sendTo`, in bytes. */
   readonly maxMessageBytes: number;

@@ -29,6 +29,7 @@ export type AnyStateMachine = StateMachine<any, any, any>;
  * only ends that session.
  */
 export interface StateSync<Machine extends AnyStateMachine, Message> {
+  /** Names the plugin, and the version of the contract that it implements. */
   readonly descriptor: PluginDescriptor;
   /** Names the strategy within a group, e.g. `log-replay`. */
   readonly name: string;

@@ -30,6 +30,7 @@ export interface PeerIdentity {
 
 /** A group's credentials. The transport reads them at each handshake, because bootstrap and key rotation change them. */
 export interface BondCredentials {
+  /** The id of the network, which both sides must share. */
   readonly network: NetworkId;
   /**
    * Returns the ids under which this node knows the group: its current id first, then those derived from its other accepted keys. An
@@ -143,6 +144,7 @@ export interface BondEvents {
 
 /** One group on a transport. */
 export interface TransportGroup {
+  /** The group's current bonds. */
   readonly bonds: readonly Bond[];
   /**
    * Maintains a bond with the node at that address, redialling with backoff and jitter whenever there is none. An address that leads to

@@ -26,6 +26,7 @@ import { OutlinedLog } from './outlined-log.ts';
 export interface StoreOver {
   /** The node that owns the store. */
   readonly node: PeerId;
+  /** Defers work to the end of this event loop turn. */
   readonly scheduler: Pick<Scheduler, 'endOfTurn'>;
   /** Generates the incarnation of a new store. */
   readonly random: Random;

@@ -17,12 +17,19 @@ import { RefusalReporter } from './refusal-reporter.ts';
 
 /** The dependencies of a {@link Switchboard}. */
 export interface SwitchboardDeps {
+  /** Provides the time and the timers. */
   readonly clock: Clock;
+  /** Defers work to the end of this event loop turn, or to the next turn. */
   readonly scheduler: Scheduler;
+  /** Provides the randomness for nonces and retry delays. */
   readonly random: Random;
+  /** Computes the proofs of handshakes. */
   readonly hasher: Hasher;
+  /** Receives the transport's log messages. */
   readonly logger: Logger;
+  /** The limits that apply to the bonds. */
   readonly limits: BondLimits;
+  /** Opens a connection to an address. */
   readonly connect: Connect;
 }
 

@@ -9,10 +9,17 @@ import type { HandshakeResult, HandshakeStep } from './opener.ts';
 import { computeProof, deriveBondId, deriveSecret } from './transcript.ts';
 
 /** The dependencies of an acceptor. `C` is the caller's type for a group. */
-export interface AcceptorDeps<C extends { readonly credentials: BondCredentials }> {
+export interface AcceptorDeps<
+  C extends {
+    /** The credentials of a group that is open here. */
+    readonly credentials: BondCredentials;
+  },
+> {
   /** The groups that are open here, in the order in which they were opened. */
   readonly candidates: Iterable<C>;
+  /** Computes the proofs of the handshake. */
   readonly hasher: Hasher;
+  /** Generates the nonce of the handshake. */
   readonly random: Random;
   /** The channel binding: bytes known only to the two ends of the connection, or empty. */
   readonly binding: Uint8Array;

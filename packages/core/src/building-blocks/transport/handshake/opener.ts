@@ -27,8 +27,11 @@ export interface HandshakeStep {
 
 /** The dependencies of an opener. */
 export interface OpenerDeps {
+  /** The credentials with which this side authenticates. */
   readonly credentials: BondCredentials;
+  /** Computes the proofs of the handshake. */
   readonly hasher: Hasher;
+  /** Generates the nonce of the handshake. */
   readonly random: Random;
   /** The channel binding: bytes known only to the two ends of the connection, or empty. */
   readonly binding: Uint8Array;
