@@ -941,4 +941,104 @@ describe('retention', () => {
     expect(await expectRestore(copy, ofCopy, null)).toBe(copy.commit);
     expect(await expectRestore(original, ofOriginal, null)).toBe(original.commit);
   });
+
+  describe('by a leader whose log begins after the end of a record', () => {
+    /** Returns two replicas that share the checkpoint at index 1 and the entries up to 2, and that keep only one generation. */
+    async function fork() {
+      const archive = new MemoryArchive();
+      const original = new Replica(archive, { packBytes: 512, retention: { generations: 1, days: 0 } });
+      await original.backUp();
+      return { archive, original, copy: original.copy() };
+    }
+
+    /** Archives a checkpoint without the log before it, and returns its index. */
+    async function backUpAfterGap(replica: Replica, remembered: number[]): Promise<number> {
+      replica.write(10);
+      const index = replica.checkpoint();
+      replica.compact();
+      await replica.upload(remembered);
+      return index;
+    }
+
+    /** Compacts the log up to a checkpoint that the archive skips. The next leader then backs up every hour. */
+    async function runSuccessor(replica: Replica, hours = 8): Promise<Replica> {
+      replica.write(2);
+      replica.checkpoint();
+      await replica.uploadLog();
+      replica.compact();
+      const successor = replica.copy();
+      await run(successor, hours);
+      return successor;
+    }
+
+    async function archivedIndexes({ client }: Replica): Promise<number[]> {
+      return (await listCheckpoints(client, signal)).map(({ index }) => index);
+    }
+
+    it("deletes its own expired checkpoint, and keeps a copy's backups", async () => {
+      const { original, copy } = await fork();
+      copy.write(3, 500);
+      await copy.backUp();
+      const expired = await backUpAfterGap(original, [3, copy.commit - 1]);
+      const successor = await runSuccessor(original, 20);
+      expect(await archivedIndexes(successor)).not.toContain(expired);
+      expect(successor.warnings).toEqual([expect.stringContaining('a second history')]);
+      const [own, ofCopy] = (await listHistories(successor)) as [ArchivedHistory, ArchivedHistory];
+      expect(await own.find({ index: copy.commit }, signal)).toBeNull();
+      for (let index = 1; index <= copy.commit; index++)
+        expect(await expectRestore(copy, ofCopy, { index })).toBe(index);
+    });
+
+    it('keeps the log of a copy whose record ends at a shared checkpoint', async () => {
+      const { archive, original, copy } = await fork();
+      original.write(5);
+      await original.uploadLog();
+      // The copy's record names the original's path as foreign. It arrives, with the copy's log, after the original's next record.
+      const before = new Map(archive.objects);
+      copy.write(3, 500);
+      await copy.upload();
+      const late = [...archive.objects].filter(([key]) => !before.has(key));
+      for (const [key] of late) await archive.delete(key, signal);
+      await backUpAfterGap(original, []);
+      for (const [key, object] of late) await archive.put(key, object, signal);
+      await original.upload();
+      await runSuccessor(original);
+      expect([...archive.objects.keys()]).toEqual(expect.arrayContaining(late.map(([key]) => key)));
+      expect(await archivedIndexes(copy)).toContain(1);
+    });
+
+    it("keeps a copy's log after a shared checkpoint, although it fits into a gap of the original", async () => {
+      const { archive, original, copy } = await fork();
+      await backUpAfterGap(original, []);
+      await backUpAfterGap(original, []);
+      const before = segmentKeys(archive);
+      copy.write(3, 100);
+      await copy.uploadLog();
+      const ofCopy = segmentKeys(archive).filter((key) => !before.includes(key));
+      // Only the copy's later checkpoints conflict with the original.
+      for (const count of [10, 30]) {
+        const remembered = [copy.base + 1, copy.commit];
+        copy.write(count, 100);
+        copy.checkpoint();
+        copy.compact();
+        await copy.upload(remembered);
+      }
+      await runSuccessor(original, 14);
+      expect(ofCopy).toHaveLength(1);
+      expect(segmentKeys(archive)).toEqual(expect.arrayContaining(ofCopy));
+      expect(segmentKeys(archive)).not.toContain(before.at(-1));
+    });
+
+    it("keeps a copy's checkpoint if the records are lost, although it fits before a confirmed one", async () => {
+      const { archive, original, copy } = await fork();
+      original.write(20, 100);
+      await original.uploadLog();
+      copy.uploadLog = async () => {};
+      const ofCopy = await backUpAfterGap(copy, []);
+      await backUpAfterGap(original, [ofCopy]);
+      for (const key of [...archive.objects.keys()])
+        if (key.includes('/histories-1/')) await archive.delete(key, signal);
+      expect(await archivedIndexes(await runSuccessor(original))).toContain(ofCopy);
+    });
+  });
 });

@@ -1,6 +1,6 @@
 import type { CommittedLog } from '@smalti/core';
 import type { ArchivedCheckpoint } from '../archive/layout.ts';
-import { checkpointNamesOn, type Segment, shortName } from '../archive/log-layout.ts';
+import { checkpointNamesOn, checkpointsOn, type Segment, shortName } from '../archive/log-layout.ts';
 import {
   buildClaims,
   byIndex,
@@ -77,14 +77,22 @@ export class OwnHistory {
     const isForeign = (claim: Claim): boolean =>
       /* mark: is-foreign */ lineage.excludes(claim) || (isCurrent === true && ahead.has(claim));
     const possible = claims.filter((each) => !isForeign(each));
-    const confirmed = possible.filter(
-      (each) =>
-        [uploaded, ...entries].some(({ index }) => index === each.tip.index) &&
-        each.laterRivalsAmong(/* mark: leader-doubts-record */ possible).length === 0,
-    );
-    // Two histories can have the same time at one index.
-    const tied = conflictingAmong(confirmed);
-    for (const claim of confirmed) if (!tied.includes(claim) && !isForeign(claim)) lineage.add(claim);
+    const confirm = (candidates: readonly Claim[]): void => {
+      const confirmed = candidates.filter(
+        (each) => each.laterRivalsAmong(/* mark: leader-doubts-record */ possible).length === 0,
+      );
+      // Two histories can have the same time at one index.
+      const tied = conflictingAmong(confirmed);
+      for (const claim of confirmed) if (!tied.includes(claim) && !isForeign(claim)) lineage.add(claim);
+    };
+    const endsAtKnownEntry = ({ tip }: Claim): boolean =>
+      [uploaded, ...entries].some(({ index }) => index === tip.index);
+    confirm(possible.filter(endsAtKnownEntry));
+    // The log may be compacted beyond the end of a record. A confirmed claim that has this checkpoint then stands in for the log.
+    // A sequence of checkpoints without a record can mix two histories, so its end proves nothing about the rest.
+    const isContinuedRecord = ({ record, tip }: Claim): boolean =>
+      record !== null && lineage.members.some(({ names }) => names.has(tip.name));
+    confirm(possible.filter((each) => !endsAtKnownEntry(each) && isContinuedRecord(each)));
     const adopted = [...lineage.members];
     const open: Claim[] = [];
     for (const claim of claims.filter((each) => !adopted.includes(each)))
@@ -124,8 +132,15 @@ export class OwnHistory {
 
   /** The segments that belong to this history and to no other, in ascending order. */
   get deletableSegments(): Segment[] {
-    return this.listing.segments.filter(
-      ({ id, last }) => this.#ownNames.has(id) && !this.#otherNames.has(id) && last > this.sharedIndex,
+    const { paths, checkpoints, segments } = this.listing;
+    // Either history may have written a path whose last archived checkpoint is shared, even if it fits into a gap of this one.
+    const ambiguous = paths.filter((path) => {
+      const newest = checkpointsOn(path, checkpoints).at(-1);
+      return newest !== undefined && newest.index <= this.sharedIndex;
+    });
+    const kept = new Set([...this.#otherNames, ...ambiguous.flat().map(({ id }) => id)]);
+    return segments.filter(
+      ({ id, last }) => this.#ownNames.has(id) && !kept.has(id) && last > this.sharedIndex,
     );
   }
 
