@@ -20,6 +20,7 @@ interface Base {
   onlyThrows(): void;
 }
 interface Handle extends Base {
+  linked: Report;
   /** Calls the inherited {@link close}. */
   end(): void;
   send(options?: {
@@ -75,6 +76,9 @@ export interface SizeOptions {
 export interface Report {
   totals: { bytesReceivedFromAllPeers: number; bytesSentToAllPeers: number; millisecondsSpentWaitingForPeers: number };
 }
+interface OpenStore { passed: Sizes }
+/** Opens a store. */
+export declare function openStore(given: OpenStore): void;
 export function bare(): void {}
 function hidden(): void {}
 export {
@@ -133,9 +137,11 @@ it('functions, methods and options without a description are reported', () => {
   expect(findMissingComments(api)).toEqual(
     [
       'Base.onlyThrows',
+      'Handle.linked',
       'Handle.send',
       'Handle.send (options.inline)',
       'OpenOptions (intersected)',
+      'OpenStore.passed',
       'Plugins.mapped',
       'Shared.inherited',
       'SizeOptions.record (undeclared)',

@@ -34,8 +34,11 @@ const MAX_LISTED_OBJECTS = 1_000_000;
 
 /** The platform interfaces that the archive code depends on. */
 export interface ArchivePorts {
+  /** Provides the time and the timers. */
   readonly clock: Clock;
+  /** Provides the randomness for names, retry delays and spot checks. */
   readonly random: Random;
+  /** Computes hashes and checksums. */
   readonly hasher: Hasher;
   /** Without a compressor, the log is archived uncompressed, and a compressed log cannot be read. */
   readonly compressor?: Compressor | undefined;
@@ -57,6 +60,7 @@ type AttemptRequest<T> = (signal: AbortSignal, progress: () => void) => Promise<
 export class ArchiveClient {
   /** The archive's location, as shown in messages. */
   readonly location: string;
+  /** The ports that were passed to the constructor. */
   readonly ports: ArchivePorts;
   readonly #archive: CheckpointArchive;
   readonly #maxAttempts: number;

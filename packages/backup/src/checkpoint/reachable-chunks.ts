@@ -26,7 +26,9 @@ export function chunkSourceOf(store: SnapshotStore): ChunkSource {
 export interface BackupContent {
   /** An agreed checkpoint. The caller must hold a lease on its root until the backup is complete. */
   readonly manifest: Manifest;
+  /** Reads the chunks of the checkpoint. */
   readonly parts: ChunkSource;
+  /** Computes hashes and checksums. */
   readonly hasher: Hasher;
 }
 

@@ -46,6 +46,7 @@ export class CheckpointDownload {
     return download;
   }
 
+  /** The decoded root of the checkpoint. */
   get root(): CheckpointRoot {
     return this.#plan.root as CheckpointRoot;
   }

@@ -322,6 +322,7 @@ export async function listClusters(client: ArchiveClient, signal: AbortSignal): 
 
 /** A state in an archive: a checkpoint, and the entries that lead from it to `index`. */
 export class RestorePoint {
+  /** The checkpoint from which the restore starts. */
   readonly checkpoint: ArchivedCheckpoint;
   /** The log index of the last entry that the restored state includes. */
   readonly index: number;

@@ -30,6 +30,7 @@ export interface BackupChunk {
 
 /** Reads a backup from its beginning to its end, in bounded memory. Errors are those of `verifyBackup`. */
 export class BackupReader {
+  /** The manifest of the backup's checkpoint. */
   readonly manifest: Manifest;
   readonly #buffer: ReadAhead;
   readonly #source: ByteSource;

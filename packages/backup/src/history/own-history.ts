@@ -15,6 +15,7 @@ import {
 
 /** The facts by which an uploader recognizes its own history in an archive. */
 export interface HistoryEvidence {
+  /** The committed entries of this node's log. */
   readonly log: CommittedLog;
   /** Committed entries that the node remembers, although its log may have compacted them. */
   readonly remembered: readonly LogPoint[];

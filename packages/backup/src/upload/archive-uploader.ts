@@ -71,7 +71,9 @@ export interface UploaderOptions {
 export interface Upload {
   /** An agreed checkpoint. The caller must hold a lease on its root until the upload ends. */
   readonly manifest: Manifest;
+  /** Reads the chunks of the checkpoint. */
   readonly parts: ChunkSource;
+  /** Aborts the upload. */
   readonly signal: AbortSignal;
   /** How far group time is ahead of calendar time, in milliseconds. Retention also keeps what is recent by the calendar. Default: 0. */
   readonly leadMs?: number;

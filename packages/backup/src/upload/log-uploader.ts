@@ -23,7 +23,9 @@ import { byIndex } from '../history/claims.ts';
 
 /** The replica whose log a {@link LogUploader} archives. */
 export interface LogSource {
+  /** The id of the cluster whose log is archived. */
   readonly cluster: ClusterId;
+  /** The committed entries of this node's log. */
   readonly log: CommittedLog;
   /** Returns the agreed checkpoints on this node, oldest first. */
   checkpoints(): readonly Manifest[];

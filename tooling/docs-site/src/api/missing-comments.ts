@@ -7,11 +7,11 @@ import {
 import { type Api, type Entry, partsOf, withMembers } from './entries.ts';
 
 /** Types and parameters with these names hold options. */
-const OPTIONS_NAME = /(options|settings|limits|timing|plugins|declaration)$/i;
+const OPTIONS_NAME = /(options|settings|limits|timing|plugins|declaration|deps|ports|platform|given)$/i;
 
 /**
  * Lists the functions, methods and options that have no doc comment, as `path: name`. The properties of classes and of interfaces with
- * methods need one too, unless their type has an entry. The fields of plain records, such as results and messages, do not.
+ * methods need one too. The fields of plain records, such as results and messages, do not.
  */
 export function findMissingComments(api: Api): string[] {
   const options = findOptions(api);
@@ -23,7 +23,7 @@ export function findMissingComments(api: Api): string[] {
       const needsComment =
         entry === owner
           ? reflection.kindOf(ReflectionKind.Function | ReflectionKind.Class)
-          : (hasMethods && types.length === 0) || options.has(entry) || isCallable(reflection);
+          : hasMethods || options.has(entry) || isCallable(reflection);
       const fields = partsOf(reflection).fields.filter((field) => {
         // An overload narrows an option of a named type, as in `Options & { machine: Service }`.
         if (
