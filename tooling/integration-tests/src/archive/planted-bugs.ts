@@ -168,6 +168,13 @@ export const BUGS: readonly Bug[] = [
       what: 'A short path joins a history, although only another history has its checkpoint',
       marks: { 'other-owners': '[]' },
     },
+    'ambiguous-path-deleted': {
+      what: 'Retention deletes a path that continues a shared checkpoint, although a copy may have written it',
+      file: 'packages/backup/src/history/own-history.ts',
+      find: 'newest !== undefined && newest.index <= this.sharedIndex',
+      replace: 'false',
+      symptom: /keeps a copy's log after a shared checkpoint/,
+    },
     'cold-segment-ignored': {
       what: 'The log counts as restorable although a segment before a skipped checkpoint is in cold storage',
       marks: { 'cold-breaks-log': '0' },
