@@ -334,6 +334,7 @@ class Run {
     if (!(await this.#checkLiveness(sim.now))) return;
     await runUntil(MIXED_GROUP_MS, () => formatSwitch.hasStarted);
     formatSwitch.upgradeAll();
+    this.#world.isHealed = false;
     formatSwitch.armCrashes();
     await runUntil(
       CONVERSION_CRASHES_MS,

@@ -4,6 +4,7 @@ import type { World } from './world.ts';
 export function heal(world: World): void {
   const { sim, settings, crashPoints, reorderer, members, ids, faultyProviders, latency } = world;
   const { network } = sim;
+  world.isHealed = true;
   network.heal();
   network.set({ delay: settings.delay, bytesPerMs: settings.bytesPerMs, loss: 0 });
   crashPoints.clear();

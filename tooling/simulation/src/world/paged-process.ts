@@ -253,7 +253,7 @@ export class PagedProcess implements PagedHooks {
           this.#pendingPuts -= 1;
           if (point !== null) this.#reachCrashPoint(point);
           if (!this.#isAlive()) return;
-          if (point === null || this.#slowPutsLeft-- <= 0) done(error);
+          if (point === null || this.#world.isHealed || this.#slowPutsLeft-- <= 0) done(error);
           else
             this.#world.sim.schedule(
               SLOW_PUT_MS,

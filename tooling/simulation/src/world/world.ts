@@ -71,6 +71,8 @@ export class World {
   readonly health: HealthTracker;
   /** True once all nodes are closed for good. Pending restarts are cancelled. */
   over = false;
+  /** True while liveness is expected, so that no process may slow itself down. */
+  isHealed = false;
   /** The random source for everything that acts on the world. */
   readonly random: SimRandom;
   /** A human-readable record of events. */
