@@ -4,11 +4,12 @@ import { expect, it } from 'vitest';
 import type { CapturedState } from '../../src/checkpoints/capture.ts';
 import { Pager, type PagerDeps } from '../../src/checkpoints/pager.ts';
 
-it('never calls stored on a snapshot that is older than a stored one of the same state', () => {
+/** Returns a pager, a function that stores the snapshot at an index, and the indexes that the machine was told of. */
+function storingPager(applier = { paused: false }) {
   const deps = {
     paging: { views: { damage: null, open: () => ({}), adopt() {} } },
     machine: { overlayBytes: 0 },
-    applier: {},
+    applier,
   };
   const pager = new Pager(deps as unknown as PagerDeps, () => expect.unreachable());
   const reported: number[] = [];
@@ -16,6 +17,20 @@ it('never calls stored on a snapshot that is older than a stored one of the same
     const captured = { at: cursor(1, index), machine: { length: 0, stored: () => reported.push(index) } };
     pager.stored(captured as unknown as CapturedState, {} as StoredCheckpoint);
   };
+  return { pager, store, reported };
+}
+
+it('never calls stored while an install has paused the applier', () => {
+  const applier = { paused: true };
+  const { store, reported } = storingPager(applier);
+  store(10);
+  applier.paused = false;
+  store(20);
+  expect(reported).toEqual([20]);
+});
+
+it('never calls stored on a snapshot that is older than a stored one of the same state', () => {
+  const { pager, store, reported } = storingPager();
   for (const index of [20, 10, 20, 30]) store(index);
   pager.reset();
   store(10);

@@ -13,7 +13,7 @@ export const CLIENT_SESSION_BUGS: readonly Bug[] = [
     },
     'out-of-order-accepted': {
       what: 'H7: A sequence number is accepted although lower ones are missing',
-      seed: 15,
+      seed: 16,
       file: 'packages/core/src/building-blocks/client-session/session-table.ts',
       find: '  if (sequence === session.next) return NEXT_VERDICT;',
       replace:

@@ -37,7 +37,7 @@ export const COLLECTION_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^collections match the log:/, {
     'expiry-left-out': {
       what: 'A checkpoint omits the expiry of a field',
-      seed: 3,
+      seed: 8,
       file: 'packages/keyspace/src/storage/items/value.ts',
       find: '  const at = expiryOf(item);\n',
       replace: '  const at = expiryOf(textOf(item));\n',
@@ -76,7 +76,7 @@ export const COLLECTION_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^every replica applies the same commands:/, {
     'zeros-made-one': {
       what: 'A score of -0 becomes 0 when it is loaded from a checkpoint',
-      seed: 3,
+      seed: 9,
       file: 'packages/keyspace/src/storage/data-types.ts',
       find: '    return text;\n',
       replace:

@@ -29,6 +29,7 @@ export const PAGING_BUGS: readonly Bug[] = [
       },
       'boundary-proves-too-much': {
         what: 'A small stored node counts as proof that a larger one has no boundary',
+        seed: 6,
         marks: { 'boundary-proof': 'Number.POSITIVE_INFINITY' },
       },
     },
@@ -39,10 +40,9 @@ export const PAGING_BUGS: readonly Bug[] = [
       marks: { 'keeps-later-changes': 'serial' },
     },
   }),
-  ...pagedSeedBugs(/^an unverified state is never used: .* stored is called/, {
+  ...bugsFor('packages/raft/test/checkpoints/pager.test.ts', /while an install has paused/, {
     'stored-during-install': {
       what: 'A snapshot is stored between openSnapshot and installSnapshot',
-      seed: 47,
       marks: { 'no-stored-in-install': 'false' },
     },
   }),
@@ -121,7 +121,7 @@ export const PAGING_BUGS: readonly Bug[] = [
       marks: { 'read-error-is-no-damage': 'true' },
     },
   }),
-  ...pagedSeedBugs(/^a node stops for a reason: .* STORAGE_VERSION/, {
+  ...bugsFor('tooling/integration-tests/test/paging/repairs.test.ts', /only a dropped version is left/, {
     'fallback-to-dropped-version': {
       what: 'A start with a damaged checkpoint falls back to one of a dropped machine version',
       file: 'packages/raft/src/checkpoints/restore.ts',
