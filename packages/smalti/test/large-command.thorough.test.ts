@@ -44,10 +44,13 @@ describe('a large command on a paged state and a real heap', () => {
     const waiting = start({ options: { ...options, http, adminToken } });
     const ended = waiting.catch(({ signal }) => signal);
     const readStatus = async () => (await fetch(`http://${http}/status`)).text();
-    await vi.waitFor(async () => expect(await readStatus()).toContain(`failed at entry ${index}`), {
-      timeout: 60_000,
-      interval: 250,
-    });
+    const expectFailedLeader = async () => {
+      const status = await readStatus();
+      expect(status).toContain(`failed at entry ${index}`);
+      // The replay can fail before the election, and only a leader accepts a skip.
+      expect(status).toMatch(/"role":\s*"leader"/);
+    };
+    await vi.waitFor(expectFailedLeader, { timeout: 60_000, interval: 250 });
     await runNode(
       '../src/main.ts',
       'skip',
