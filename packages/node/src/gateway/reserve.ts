@@ -137,9 +137,18 @@ export class Reserve {
     if (lighten(transaction) !== null) return null;
     if (jobs.length > 0 && needed <= this.leftFor('completing', caller))
       return { bytes: needed, by: 'transaction' };
+    if (bytes > this.#maxDryRunBytes) return null;
     // A dry run does not see the commands in flight, which may delete the same data. So this way needs a bound too.
     if (this.leftFor('shrinking', caller) <= 0 || !shrinksInDryRun(transaction, machine)) return null;
     return { bytes: needed, by: 'transaction' };
+  }
+
+  /**
+   * A dry run builds all that the arguments add while the state still has what they replace, and no budget is charged for that. It may
+   * build one reserve, and estimates are twice the size.
+   */
+  get #maxDryRunBytes(): number {
+    return 2 * Math.max((this.#memory()?.tightest?.limit ?? 0) * RESERVE_SHARE, MIN_RESERVE_BYTES);
   }
 
   /** Counts a draw while its command is in flight. Once the command is applied, its real growth is measured. */

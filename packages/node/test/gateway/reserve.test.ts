@@ -1,5 +1,5 @@
 import { completedJobs, jobsKey, type KvCommand, KvMachine, type KvStep, streamId } from '@smalti/keyspace';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { Gateway, type GatewayDeps } from '../../src/gateway/gateway.ts';
 
 const MIB = 1024 * 1024;
@@ -293,6 +293,16 @@ describe.each([false, true])('a transaction while memory is full (with a ticket:
     expect(send({ op: 'transaction', conditions: [], steps: [pop, store('a', 1)] }, isLimited)).toBeNull();
     expect(send(atomic(pop, store('a', 8_000)), isLimited)).not.toBeNull();
     expect(send(atomic(pop, store('b', 8_000)), isLimited)).toBeNull();
+  });
+
+  it('gets no dry run if what it adds could fill the heap', () => {
+    const { machine, send } = fullAfter(store('old', 2 * RESERVE) as KvCommand, store('', 1) as KvCommand);
+    const drop: KvStep = { op: 'hdel', key: 'h', fields: ['old'] };
+    const fork = vi.spyOn(machine, 'fork');
+    expect(send(atomic(drop, store('new', RESERVE + 1)), isLimited)).toBeNull();
+    expect(send(atomic(drop, backlog(20_000, 150) as KvStep), isLimited)).toBeNull();
+    expect(fork).not.toHaveBeenCalled();
+    expect(send(atomic(drop, store('new', RESERVE - 10_000)), isLimited)).not.toBeNull();
   });
 
   it('is bounded although those in flight count on the same deletion', () => {
