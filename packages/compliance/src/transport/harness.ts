@@ -12,9 +12,9 @@ export type TransportAbility = 'kill' | 'break';
 export interface TransportHarness {
   /** The clock on which the transports run. */
   readonly clock: Clock;
-  /** Provides the randomness for the cases. */
+  /** The randomness of the harness's platform. The suite does not use it. */
   readonly random: Random;
-  /** Computes the hashes for the credentials of the cases. */
+  /** The hasher of the harness's platform. The suite does not use it. */
   readonly hasher: Hasher;
   /** Starts a node, and resolves once it is listening. Running nodes have unique names. */
   start(name: string, limits?: Partial<BondLimits>): Promise<Transport>;

@@ -85,7 +85,7 @@ export function openStore<Store>(
   ports: {
     /** The disk that holds the store. */
     readonly disk: Disk;
-    /** Defers work between the steps. */
+    /** Defers the result to the end of the event loop turn. */
     readonly scheduler: Scheduler;
   },
   faults: DiskFaults,
