@@ -55,6 +55,11 @@ export class RestoreOracle {
   readonly #sweptTo = new Map<ModelLog, number>();
   /** The logs that have archived a state that no other log has. */
   readonly #divergedLogs = new Set<ModelLog>();
+  /**
+   * The log that has deleted each root's manifest while no other log had archived a state of its own. The archive then showed one history,
+   * so only the days of that log count for this checkpoint.
+   */
+  readonly #soleDeleterByRoot = new Map<string, ModelLog>();
   /** When each root's manifest was last written. */
   readonly #manifestWrittenAt = new Map<string, number>();
   /** The checkpoints that were downloaded since the last deletion in their generation. */
@@ -88,6 +93,8 @@ export class RestoreOracle {
       return;
     }
     this.counts[root === undefined ? 'deletedSegments' : 'deletedManifests'] += 1;
+    if (root !== undefined && this.#divergedLogs.size === 1 && this.#divergedLogs.has(writer))
+      this.#soleDeleterByRoot.set(root, writer);
     const owner = this.#logByObject.get(key) ?? writer;
     // A sweep deletes in any order, and what it leaves for a moment belongs to no history any more.
     const sweptTo = this.#sweptTo.get(owner) ?? 0;
@@ -254,7 +261,8 @@ export class RestoreOracle {
 
   /** Checks that each recent day has its last checkpoint, by the store's clock, and by group time since its last jump. */
   #checkDailyRetention(log: ModelLog, kept: ReadonlySet<string>): void {
-    const isOwn = ({ index, root }: ArchivedCheckpoint) => log.at(index)?.checkpoint?.manifest.root === root;
+    const isOwn = ({ index, root }: ArchivedCheckpoint) =>
+      log.at(index)?.checkpoint?.manifest.root === root && (this.#soleDeleterByRoot.get(root) ?? log) === log;
     const uploads = [...this.#ackedUploads.values()].filter(isOwn).sort((a, b) => a.index - b.index);
     const keptPoints = log.points.filter(({ checkpoint }) => kept.has(checkpoint?.manifest.root ?? ''));
     const sinceJump = uploads.filter(
