@@ -323,8 +323,8 @@ function mayRepeatInGap(
 }
 
 /**
- * Returns true if the point lies in a gap with a larger lead at both ends, and `time` is later than those ends suggest. Nothing then shows
- * that the clock was right in between.
+ * Returns true if the point lies in a gap in which steps of the clock cancel each other: its lead is below or above those of both ends, and
+ * neither of those leads puts `time` into the gap. Nothing then shows that the clock was right in between.
  */
 function isHiddenInGap({ logs, ranges }: ListedHistory, point: LogPoint, time: number): boolean {
   const { index } = point.entry;
@@ -333,8 +333,11 @@ function isHiddenInGap({ logs, ranges }: ListedHistory, point: LogPoint, time: n
     (each) => each && logs[0]?.at(each.index),
   );
   if (!start || !end || index >= end.entry.index) return false;
-  const leadMs = Math.min(clockLeadOf(start), clockLeadOf(end));
-  return leadMs > clockLeadOf(point) && time >= end.entry.stamp - leadMs;
+  const leads = [start, end].map(clockLeadOf);
+  return (
+    leads.every((leadMs) => leadMs > clockLeadOf(point) && time >= end.entry.stamp - leadMs) ||
+    leads.every((leadMs) => leadMs < clockLeadOf(point) && time < start.entry.stamp - leadMs)
+  );
 }
 
 function clockLeadOf({ entry, calendarTime }: LogPoint): number {
