@@ -74,6 +74,7 @@ export class RestoreOracle {
 
   acknowledged(checkpoint: ArchivedCheckpoint): void {
     this.#ackedUploads.set(checkpointId(checkpoint), checkpoint);
+    this.#soleDeleterByRoot.delete(checkpoint.root);
   }
 
   changed(writer: ModelLog, key: string): void {
