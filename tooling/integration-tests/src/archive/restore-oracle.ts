@@ -55,9 +55,11 @@ export class RestoreOracle {
   readonly #sweptTo = new Map<ModelLog, number>();
   /** The logs that have archived a state that no other log has. */
   readonly #divergedLogs = new Set<ModelLog>();
+  /** The logs that have named such a state in a history record. */
+  readonly #recordedLogs = new Set<ModelLog>();
   /**
-   * The log that has deleted each root's manifest while no other log had archived a state of its own. The archive then showed one history,
-   * so only the days of that log count for this checkpoint.
+   * The log that has deleted each root's manifest while no other log had archived or recorded a state of its own. The archive then showed
+   * one history, so only the days of that log count for this checkpoint.
    */
   readonly #soleDeleterByRoot = new Map<string, ModelLog>();
   /** When each root's manifest was last written. */
@@ -83,18 +85,24 @@ export class RestoreOracle {
       for (const id of this.#verifiedRoots.keys())
         if (id.startsWith(generation)) this.#verifiedRoots.delete(id);
     }
+    const [, recorded] = /histories-1\/(\d+)/.exec(key) ?? [];
+    if (
+      recorded !== undefined &&
+      this.#archive.objects.has(key) &&
+      this.#divergesAt(writer, Number(recorded))
+    )
+      this.#recordedLogs.add(writer);
     const [, last, index = last, root] = /segments-1\/\d+-(\d+)|manifests\/(\d+)-\d+-(\w+)/.exec(key) ?? [];
     if (index === undefined) return;
     if (this.#archive.objects.has(key)) {
       this.#logByObject.set(key, writer);
-      const isOwn = (other: ModelLog) =>
-        other !== writer && other.at(Number(index)) !== writer.at(Number(index));
-      if (this.logs.some(isOwn)) this.counts.writers = this.#divergedLogs.add(writer).size;
+      if (this.#divergesAt(writer, Number(index))) this.counts.writers = this.#divergedLogs.add(writer).size;
       if (root !== undefined) this.#manifestWrittenAt.set(root, trueTimeOf(this.#sim));
       return;
     }
     this.counts[root === undefined ? 'deletedSegments' : 'deletedManifests'] += 1;
-    if (root !== undefined && this.#divergedLogs.size === 1 && this.#divergedLogs.has(writer))
+    const isAlone = [...this.#divergedLogs, ...this.#recordedLogs].every((log) => log === writer);
+    if (root !== undefined && isAlone && this.#divergedLogs.has(writer))
       this.#soleDeleterByRoot.set(root, writer);
     const owner = this.#logByObject.get(key) ?? writer;
     // A sweep deletes in any order, and what it leaves for a moment belongs to no history any more.
@@ -104,6 +112,10 @@ export class RestoreOracle {
       root === undefined && Number(index) < sweptTo && !this.#isAroundDrop(owner, Number(index));
     if (!isExpired && owner.at(Number(index)) !== writer.at(Number(index)))
       this.problems.add(`another history is deleted: ${writer.name} has deleted ${key}`);
+  }
+
+  #divergesAt(log: ModelLog, index: number): boolean {
+    return this.logs.some((other) => other.at(index) !== log.at(index));
   }
 
   /** Returns true if no checkpoint lies between an index and a promised state before a drop in size. A sweep passes over such segments. */
@@ -190,7 +202,7 @@ export class RestoreOracle {
     const isRightKnown =
       right !== undefined &&
       (right.entry.index <= end.index || end.time < time) &&
-      !isHiddenInGap(offer, right, time);
+      (found === right || !(await isHiddenInGap(offer, right, time)));
     const expected = !isRightKnown || point?.skipped.length ? passes : [right];
     if (!expected.includes(found) && !isEnd)
       throw new Error(
@@ -324,16 +336,23 @@ function mayRepeatInGap(
 }
 
 /**
- * Returns true if the point lies in a gap in which steps of the clock cancel each other: its lead is below or above those of both ends, and
- * neither of those leads puts `time` into the gap. Nothing then shows that the clock was right in between.
+ * Returns true if the point lies in a gap of the archived log in which steps of the clock cancel each other: its lead is below or above those
+ * of both ends, and neither of those leads puts `time` into the gap. Nothing then shows that the clock was right in between.
  */
-function isHiddenInGap({ logs, ranges }: ListedHistory, point: LogPoint, time: number): boolean {
-  const { index } = point.entry;
-  const after = ranges.findIndex(({ to }) => to.index >= index);
-  const [start, end] = [ranges[after - 1]?.to, ranges[after]?.from].map(
-    (each) => each && logs[0]?.at(each.index),
-  );
-  if (!start || !end || index >= end.entry.index) return false;
+async function isHiddenInGap(
+  { history, logs }: ListedHistory,
+  point: LogPoint,
+  time: number,
+): Promise<boolean> {
+  const archived = new Set(history.checkpoints.map(({ index }) => index));
+  const batches = history.log(signal, (error) => {
+    throw error;
+  });
+  for await (const { entries } of batches) for (const { index } of entries) archived.add(index);
+  const dated = (logs[0] as ModelLog).points.filter(({ entry }) => archived.has(entry.index));
+  const after = dated.findIndex(({ entry }) => entry.index >= point.entry.index);
+  const [start, end] = [dated[after - 1], dated[after]];
+  if (!start || !end || end === point) return false;
   const leads = [start, end].map(clockLeadOf);
   return (
     leads.every((leadMs) => leadMs > clockLeadOf(point) && time >= end.entry.stamp - leadMs) ||
