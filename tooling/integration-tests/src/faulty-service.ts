@@ -62,6 +62,7 @@ export const faultyService = defineService({
     size: ({ rows }) => rows.size,
     id: ({ rows }, key: string) => rows.get(key)?.slice(0, 36),
     loop,
-    leaveRejection,
+    /** The log would count the same fault under the name of the command as a repeat. */
+    readAndLeaveRejection: leaveRejection,
   },
 });

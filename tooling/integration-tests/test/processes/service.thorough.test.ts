@@ -144,10 +144,12 @@ describe('a service on three processes', { timeout: 180_000 }, () => {
     await client.commands.fill({ key: 'a', length: 36 });
     await expect(client.commands.exit()).rejects.toMatchObject(rejected('exception'));
     await client.commands.leaveRejection();
-    await client.queries.leaveRejection();
+    await client.queries.readAndLeaveRejection();
     expect(await client.queries.size()).toBe(1);
     expect(nodes.filter(({ alive }) => !alive)).toEqual([]);
-    expect(leader.output).toContain('the query leaveRejection started threw TypeError: a late mistake');
+    await until('the rejection is logged', () =>
+      leader.output.includes('the query readAndLeaveRejection started threw TypeError: a late mistake'),
+    );
 
     const roaming = await connect(...nodes);
     const outcome = roaming.commands.crash(undefined, CALL_OPTIONS).catch((error: unknown) => error);
