@@ -899,6 +899,40 @@ describe('retention', () => {
     },
   );
 
+  it.each([
+    ['listed', false],
+    ['late', true],
+  ])(
+    "survives a deposed leader that finds a copy's record of a shared checkpoint with a %s manifest",
+    async (_, isLate) => {
+      const archive = new MemoryArchive();
+      const original = new Replica(archive);
+      const backUp = (): Promise<number> => {
+        original.write(10);
+        return original.backUp();
+      };
+      const indexes = [await backUp(), original.checkpoint()];
+      const copy = original.copy();
+      indexes.push(await backUp());
+      copy.write(2, 10_000);
+      const before = new Set(archive.objects.keys());
+      await copy.upload();
+      const late = [...archive.objects].filter(
+        ([key]) => isLate && !before.has(key) && key.includes('/manifests/'),
+      );
+      for (const [key] of late) archive.objects.delete(key);
+      const deposed = Object.assign(original.copy(), { hasQuorum: false });
+      deposed.compact();
+      indexes.push(await backUp());
+      await deposed.upload();
+      for (const [key, object] of late) archive.objects.set(key, object);
+      indexes.push(await backUp(), await backUp());
+      const histories = await listHistories(original);
+      const offered = histories.map(({ checkpoints }) => [...new Set(checkpoints.map(({ index }) => index))]);
+      expect(offered).toEqual([indexes, indexes.slice(0, 2)]);
+    },
+  );
+
   it("deletes nothing of the original if only the copy's own log shows the fork", async () => {
     const archive = new MemoryArchive();
     const original = new Replica(archive, { packBytes: 512, retention: { generations: 1, days: 0 } });

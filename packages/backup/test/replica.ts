@@ -35,6 +35,8 @@ export class Replica implements CommittedLog {
   now = START_TIME;
   leadMs = 0;
   term = 7;
+  /** False for a deposed leader, whose read barrier fails. */
+  hasQuorum = true;
   /** The number of items in the next checkpoint. */
   size = 20;
   entries: Entry[] = [];
@@ -147,12 +149,15 @@ export class Replica implements CommittedLog {
   async upload(indexes: readonly number[] = []): Promise<void> {
     const remembered = indexes.map((index) => ({ index, time: (this.entries[index - 1] as Entry).stamp }));
     const { manifest, chunks } = this.checkpoints.at(-1) as Checkpoint;
+    const readBarrier = async (): Promise<void> => {
+      if (!this.hasQuorum) throw new Error('no quorum');
+    };
     await this.uploader.upload({
       manifest,
       parts: toChunkSource(chunks),
       signal,
       leadMs: this.leadMs,
-      evidence: { log: this, remembered, readBarrier: async () => {} },
+      evidence: { log: this, remembered, readBarrier },
       expectsBackups: this.#hasUploaded,
     });
     this.#hasUploaded = true;

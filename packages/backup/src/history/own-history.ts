@@ -34,12 +34,14 @@ export class OwnHistory {
   readonly sharedIndex: number;
   readonly #ownNames: ReadonlySet<string>;
   readonly #otherNames: ReadonlySet<string>;
+  readonly #undecided: readonly Claim[];
 
   /** @param undecided claims that may be of this history, such as those that a successor of this leader has made. */
   private constructor(listing: ClusterListing, adopted: Claim[], foreign: Claim[], undecided: Claim[]) {
     this.listing = listing;
     this.adopted = adopted;
     this.foreign = foreign;
+    this.#undecided = undecided;
     this.#ownNames = new Set(adopted.flatMap(({ names }) => [...names]));
     this.#otherNames = new Set([...foreign, ...undecided].flatMap(({ names }) => [...names]));
     const shared = listing.checkpoints.filter(
@@ -148,7 +150,8 @@ export class OwnHistory {
   /** The names that this history's record lists as foreign: the ends of the foreign claims, now and at earlier uploads. */
   get foreignNames(): string[] {
     const earlier = this.adopted.flatMap(({ record }) => record?.foreign ?? []);
-    const names = new Set([...earlier, ...this.foreign.map(({ tip }) => tip.name)]);
+    const ends = this.foreign.map(({ tip }) => tip).filter((tip) => !this.#precedesOwnState(tip));
+    const names = new Set([...earlier, ...ends.map(({ name }) => name)]);
     return [...names].filter((name) => this.#otherNames.has(name) && !this.#ownNames.has(name));
   }
 
@@ -159,6 +162,19 @@ export class OwnHistory {
         .map(({ tip }) => tip)
         .sort((a, b) => a.time - b.time || byIndex(a, b))
         .at(-1) ?? null
+    );
+  }
+
+  /**
+   * Returns true if an undecided record or path leads from `state` to a state of this history. A copy's record can end at a shared
+   * checkpoint, and a deposed leader that named it as foreign would contradict its successor.
+   */
+  #precedesOwnState(state: NamedPoint): boolean {
+    return this.#undecided.some(
+      ({ record, path, mentions }) =>
+        (record !== null || path !== null) &&
+        mentions.some(({ name }) => name === state.name) &&
+        mentions.some(({ index, name }) => index > state.index && this.#ownNames.has(name)),
     );
   }
 }
