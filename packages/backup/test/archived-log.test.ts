@@ -933,6 +933,27 @@ describe('retention', () => {
     },
   );
 
+  it('adopts no record that shares a state with one of two conflicting claims', async () => {
+    const original = await replicaWithBackup();
+    const copy = original.copy();
+    original.write(10);
+    original.checkpoint();
+    await original.uploadLog();
+    // The copy's record names only the original's log, so it does not conflict with the original's later records.
+    await copy.upload();
+    await original.upload();
+    original.write(10);
+    const ofOriginal = await original.backUp();
+    copy.write(50);
+    const ofCopy = copy.checkpoint();
+    copy.compact();
+    await copy.upload();
+    const histories = await listHistories(original);
+    const offered = histories.map(({ checkpoints }) => checkpoints.map(({ index }) => index));
+    expect(offered.flat()).toEqual(expect.arrayContaining([ofOriginal, ofCopy]));
+    expect(offered).not.toContainEqual(expect.arrayContaining([ofOriginal, ofCopy]));
+  });
+
   it("deletes nothing of the original if only the copy's own log shows the fork", async () => {
     const archive = new MemoryArchive();
     const original = new Replica(archive, { packBytes: 512, retention: { generations: 1, days: 0 } });

@@ -204,12 +204,11 @@ export class Lineage {
 
   /**
    * Returns those of the `open` claims that may belong to another history, although they conflict with no member: they conflict with each
-   * other, or have a state that only `foreign` claims have, or claims that are disputed for this reason.
+   * other, or have a state that only `foreign` or disputed claims have.
    */
   disputedAmong(open: readonly Claim[], foreign: readonly Claim[]): Set<Claim> {
-    const disputed = new Set([...conflictingAmong(open), ...open.filter((each) => foreign.includes(each))]);
+    const others = [...new Set([...foreign, ...conflictingAmong(open)])];
     const vouched = new Set(this.members.flatMap(({ mentions }) => mentions.map(({ name }) => name)));
-    const others = [...foreign];
     // Up to a state that a member has, any claim is the past of this history.
     const unvouchedOf = ({ mentions }: Claim): string[] => {
       const common = mentions.reduce(
@@ -222,12 +221,10 @@ export class Lineage {
     for (const other of /* mark: other-owners */ others) {
       const suspect = new Set(unvouchedOf(other));
       for (const { claim, names } of unvouched) {
-        if (others.includes(claim) || !names.some((name) => suspect.has(name))) continue;
-        disputed.add(claim);
-        others.push(claim);
+        if (!others.includes(claim) && names.some((name) => suspect.has(name))) others.push(claim);
       }
     }
-    return disputed;
+    return new Set(open.filter((each) => others.includes(each)));
   }
 
   /** Rules out a claim's states from an index on. A claim that shares one of them follows, although it may conflict with nothing itself. */
