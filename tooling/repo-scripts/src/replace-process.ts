@@ -8,6 +8,7 @@ export function replaceProcess(args: readonly string[], env: NodeJS.ProcessEnv):
   // If this process is terminated, Node.js terminates its children.
   process.on('SIGINT', () => {});
   spawn(process.execPath, args, { env, stdio: 'inherit' }).on('exit', (code) => {
-    process.exitCode = code ?? 1;
+    // A process that ends by itself first removes its signal handlers, so the SIGINT that pnpm forwards could still kill it.
+    process.exit(code ?? 1);
   });
 }
