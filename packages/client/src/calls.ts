@@ -60,8 +60,8 @@ interface Call {
   readonly reject: (error: unknown) => void;
   /** When a renewal was last sent, or a write was last resent; otherwise infinite. */
   sentAt: number;
-  /** The first frame that arrived after a custom machine's write was first sent. An earlier frame could be many leaders old. */
-  firstFrame: { readonly applied: number } | null;
+  /** The log index that the client had seen when it first sent a custom machine's write; otherwise null. */
+  sentAtIndex: number | null;
   timer: Timer | null;
   unlisten: (() => void) | null;
   state: 'waiting' | 'sent' | 'settled';
@@ -139,7 +139,6 @@ export class Calls {
   /** The id of the request that opens a client session on this connection; 0 if there is none. */
   #sessionRequestId = 0;
   #openWriteCount = 0;
-  #nextFrame = { applied: 0 };
   readonly #writeEnded = new Notifier();
 
   constructor(deps: CallsDeps) {
@@ -205,7 +204,7 @@ export class Calls {
         resolve,
         reject,
         sentAt: Number.POSITIVE_INFINITY,
-        firstFrame: null,
+        sentAtIndex: null,
         timer: null,
         unlisten: null,
         state: 'waiting',
@@ -247,14 +246,7 @@ export class Calls {
     this.#sendWaiting(this.#renewalLane);
   }
 
-  /** Must be called for each frame from a node. */
-  recordFrame(): void {
-    this.#nextFrame.applied = this.#deps.link.seen;
-    this.#nextFrame = { applied: 0 };
-  }
-
   connected(): void {
-    this.recordFrame();
     if (this.#session !== null) this.#deps.link.send({ resumeSession: this.#session.secret });
     for (const call of this.#sent.values()) if (call.lane !== this.#renewalLane) this.#transmit(call, false);
     this.pump();
@@ -403,8 +395,8 @@ export class Calls {
     const given = fits ? (spec.given ?? null) : null;
     if (kind === 'write') {
       if (!first) call.sentAt = this.#deps.clock.now();
-      else if (spec.operation === null) call.firstFrame = this.#nextFrame;
-      const sentAtIndex = call.firstFrame?.applied || null;
+      else if (spec.operation === null) call.sentAtIndex = link.seen;
+      const sentAtIndex = first ? null : call.sentAtIndex;
       const through = (this.#session?.writes.at(0)?.sequence ?? sequence) - 1;
       const write = call.isSettled
         ? { sequence, through, fill: true }

@@ -173,7 +173,6 @@ export class Connection {
   }
 
   #onFrame({ replies, caughtUp, applied }: NodeFrame, isPong: boolean): void {
-    this.#calls.recordFrame();
     for (const reply of replies) {
       if (reply.welcome != null) this.#planTicketRenewal(reply.welcome);
       else if (!this.#calls.receive(reply)) this.subscriptions.receive(reply);

@@ -78,7 +78,34 @@ describe('a command of a client', { timeout: 60_000 }, () => {
     expect(warn.mock.calls.join()).toContain('the command add is not run again');
   });
 
-  it('survives one lost leader, also after leader changes that the idle client has missed', async () => {
+  it('ends only two leaders if the client reconnects after the first election', async () => {
+    const { cluster, running } = await start(Number.POSITIVE_INFINITY);
+    await cluster.run(cluster.node('n1').group.members.transfer('n1'));
+    cluster.crash('n2');
+    const client = await cluster.connect({ nodes: ['n1', 'n2'] });
+    await client.commands.ping();
+    const outcome = client.commands.add(undefined, options).catch((error) => error);
+    await cluster.advance(5_000);
+    await cluster.restart('n2');
+    expect(await cluster.run(outcome)).toMatchObject({ code: 'OVERTAKEN', outcome: 'not-applied' });
+    expect(running.size).toBe(3);
+  });
+
+  it('can be repeated after it was blamed for the elections that its cut-off node has missed', async () => {
+    const { cluster } = await start(0);
+    await cluster.run(cluster.node('n3').group.members.transfer('n3'));
+    cluster.crash('n2');
+    const client = await cluster.connect({ nodes: ['n1', 'n2'] });
+    await client.commands.ping();
+    cluster.partition(['n1']);
+    for (const id of ['n4', 'n5']) await cluster.run(cluster.node(id).group.members.transfer(id));
+    const outcome = client.commands.add(undefined, options).catch((error) => error);
+    await cluster.restart('n2');
+    expect(await cluster.run(outcome)).toMatchObject({ code: 'OVERTAKEN', outcome: 'not-applied' });
+    expect(await client.commands.add(undefined, options)).toBe(1);
+  });
+
+  it('survives one lost leader, also after leader changes while the client was idle', async () => {
     const { cluster, running } = await start(1);
     // The client can reach only n1 at first.
     cluster.crash('n2');

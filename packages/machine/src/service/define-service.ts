@@ -28,9 +28,9 @@ import type { CallerOptions, ServiceDeclaration, ServiceDefinition } from './typ
  * timer, or a loop after an `await`.
  *
  * To stop such a command from ending node after node, every uncommitted command fails with `OVERTAKEN` after two lost leaders, and a node
- * logs its name. It takes three leaders if the command's client reaches no node during the first election. Queries have no such bound: a
- * client resends a query until its timeout, and a live query until it is closed. A client of release 0.5.0 also resends a command until its
- * timeout.
+ * logs its name. A leadership transfer counts as a loss. If a client must resend a command, so do the changes that it had missed on a dead
+ * connection, or on a node that was cut off or behind. Queries have no such bound: a client resends a query until its timeout, and a live
+ * query until it is closed. A client of release 0.5.0 also resends a command until its timeout.
  *
  * @throws SmaltiError `BAD_OPTION` if the declaration is invalid.
  * @example

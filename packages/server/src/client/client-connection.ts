@@ -237,6 +237,7 @@ export class ClientConnection implements Outbox {
   }
 
   #release(): void {
+    this.#context.openConnections.delete(this);
     this.#setPaused(false);
     this.#resumeTimer?.cancel();
     this.#rights.close();
@@ -333,6 +334,7 @@ export class ClientConnection implements Outbox {
       });
     if (this.hasEnded) return;
     this.#state = 'open';
+    this.#context.openConnections.add(this);
     this.#sendWelcome();
   }
 

@@ -37,26 +37,45 @@ export interface ClientContext {
   readonly serviceHooks: ServiceHooks | null;
   /** Null if queries have no time limit, and for a service, which limits them itself. */
   readonly queryLimiter: QueryLimiter | null;
+  /** The connections that have been welcomed, and have not ended. */
+  readonly openConnections: Set<Outbox>;
 }
 
 /** Creates the context of a node's client endpoint. */
 export function createClientContext(
   deps: Omit<
     ClientContext,
-    'renewals' | 'limitedRenewals' | 'inputChecker' | 'serviceHooks' | 'queryLimiter'
+    'renewals' | 'limitedRenewals' | 'inputChecker' | 'serviceHooks' | 'queryLimiter' | 'openConnections'
   > &
     QueryLimiterDeps,
 ): ClientContext {
   const newQueue = () => new TypedCalls(deps.group, gatewayOf<unknown>(deps.service), deps.clock);
   const serviceHooks = serviceOf(checkedMachineOf(deps.service).inner) ?? null;
+  const openConnections = new Set<Outbox>();
+  // The stream throws when the group fails, which the endpoint learns from `renewals.ended`.
+  if (serviceHooks !== null) announceTerms(deps.group, openConnections).catch(() => {});
   return {
     ...deps,
+    openConnections,
     renewals: newQueue(),
     limitedRenewals: newQueue(),
     inputChecker: usesKeyspace(deps.service) ? null : new InputChecker(deps.service, deps.logger),
     serviceHooks,
     queryLimiter: serviceHooks === null ? QueryLimiter.create(deps) : null,
   };
+}
+
+/**
+ * Sends each client a frame when the node has applied an entry of a new term. The leader of a service counts the terms since the last frame
+ * before a resent command, and would otherwise blame the command for elections that an idle client has missed.
+ */
+async function announceTerms(group: ClientContext['group'], connections: ReadonlySet<Outbox>): Promise<void> {
+  let announced = group.status().applied.term;
+  for await (const { term } of group.when.advances('applied')) {
+    if (term <= announced) continue;
+    announced = term;
+    for (const connection of connections) connection.wake();
+  }
 }
 
 /**

@@ -35,6 +35,7 @@ async function connect(credential: { ticket: string } | { password: string }) {
   const query = encodeCall(machine.query('read', undefined));
   const command = encodeCall(machine.command('write', undefined));
   return {
+    context,
     client,
     ask,
     write,
@@ -79,4 +80,16 @@ it('no write starts while 1,024 replies wait for a query', async () => {
   expect(write).not.toHaveBeenCalled();
   resume();
   expect(outcomeOf(await client.next(({ id }) => id === last))).toBe('ok');
+});
+
+it('an idle connection gets no frame within a term, and is forgotten when it closes', async () => {
+  const { context, client, passLog } = await connect({ password: PASSWORD });
+  await passLog();
+  const { frames } = client;
+  await passLog();
+  await passLog();
+  expect(client.frames).toBe(frames);
+  expect(context.openConnections.size).toBe(1);
+  client.connection.closed();
+  expect(context.openConnections.size).toBe(0);
 });

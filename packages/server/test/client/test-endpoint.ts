@@ -63,6 +63,7 @@ export function testEndpoint(): ClientContext & { wallMs: number } {
     inputChecker: null,
     serviceHooks: null,
     queryLimiter: null,
+    openConnections: new Set(),
   } as unknown as ClientContext & { wallMs: number };
   return endpoint;
 }

@@ -56,6 +56,7 @@ export function connectClient(member: HarnessMember): RemoteBackend {
     inputChecker: null,
     serviceHooks: null,
     queryLimiter: null,
+    openConnections: new Set(),
     shares: new Shares(nodeClock),
   };
   const connection = new Connection(

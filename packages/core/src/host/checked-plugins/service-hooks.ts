@@ -42,7 +42,7 @@ export interface CallOrigin {
   /** True if the caller's writes are refused first when memory runs short. */
   readonly isLimited: boolean;
   readonly via: 'client' | 'http';
-  /** For a command that a client has resent: the log index that the client saw just after its first attempt. */
+  /** For a command that a client has resent: the log index that the client had seen before its first attempt. */
   readonly sentAtIndex?: number;
 }
 
