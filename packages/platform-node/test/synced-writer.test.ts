@@ -40,6 +40,14 @@ describe('a file that is written and synced repeatedly', needs('linux'), () => {
     expect(fs.readFileSync(join(folder, 'a'), 'latin1')).toMatch(/^batch 0 .*batch 8 batch 9 batch 10/);
   });
 
+  it('grows by up to 16 MiB in one system call', async () => {
+    const length = 17 * 1024 * 1024 + 5;
+    vi.mocked(fs.write).mockClear();
+    expect(await errorCode((done) => file.allocate(length, done))).toBeNull();
+    expect(vi.mocked(fs.write).mock.calls.length).toBe(2);
+    expect(fs.statSync(join(folder, 'a')).size).toBe(length);
+  });
+
   it('also syncs all earlier changes', async () => {
     for (const change of [
       (done: DiskCallback) => file.writeAt(2_000, new Uint8Array(10), done),

@@ -38,6 +38,17 @@ describe('the next segment', () => {
     expect(took()).toBeLessThan(100);
   });
 
+  it('is completed in one piece if a write is waiting for it', () => {
+    const { world, log, until } = opened();
+    until(50);
+    const lengths: number[] = [];
+    world.node.disk.onOperation(({ kind, length }, stage) => {
+      if (kind === 'allocate' && stage === 'submitted') lengths.push(length);
+    });
+    world.write(log, { entries: entries(1, 1, 1, 8 * MIB) });
+    expect(lengths[0]).toBe(8 * MIB);
+  });
+
   it('is twice as large as the last one, from firstSegmentBytes up to segmentBytes', () => {
     const world = new World(1, { segmentBytes: 32 * 1024, firstSegmentBytes: 8 * 1024 });
     const sizes: number[] = [];

@@ -9,6 +9,8 @@ import { SyncedWriter } from './synced-writer.ts';
 export type SyncMode = 'pool' | 'inline';
 
 const ZEROS = new Uint8Array(1024 * 1024);
+/** A large allocation writes this many zeros in one call, because each call waits for a turn of the event loop. */
+const MAX_ZEROS_BYTES = 16 * 1024 * 1024;
 
 /** An open file. Calls run in the libuv thread pool, except for inline syncs and `readNow`. */
 export class NodeFile implements DiskFile {
@@ -259,7 +261,8 @@ export class NodeFile implements DiskFile {
       done(null);
       return;
     }
-    const piece = ZEROS.subarray(0, Math.min(ZEROS.length, length - at));
+    const bytes = Math.min(MAX_ZEROS_BYTES, length - at);
+    const piece = bytes <= ZEROS.length ? ZEROS.subarray(0, bytes) : new Uint8Array(bytes);
     this.#write(at, piece, (error) => {
       if (error === null) this.#writeZeros(before, at + piece.length, length, done);
       // Release the blocks allocated so far, and report the original error.

@@ -31,7 +31,7 @@ export interface Segment {
   dropped: boolean;
 }
 
-/** Segments are allocated and synced in pieces of this size, so that a concurrent log sync never waits for a whole segment. */
+/** Segments are allocated and synced in pieces of this size, so that a concurrent log sync need not wait for a whole segment. */
 const PIECE_BYTES = 1024 * 1024;
 /**
  * The pause between allocating two pieces, while no write needs the segment. All nodes of a group preallocate at the same time, and the
@@ -103,9 +103,9 @@ export class SegmentFiles {
     this.#diskError = null;
     this.#isAwaited = false;
     const number = this.#nextNumber++;
-    const pause = (made: number): Steps<void> => this.#pause(made);
+    const nextPiece = (made: number): Steps<number> => this.#nextPiece(made);
     run(
-      createSegment(this.#env, number, segmentBytesOf(this.#env.options, number), pause),
+      createSegment(this.#env, number, segmentBytesOf(this.#env.options, number), nextPiece),
       (error, segment) => {
         this.#isPreparing = false;
         if (error instanceof DiskError) this.#diskError = error;
@@ -113,6 +113,15 @@ export class SegmentFiles {
         this.#wake();
       },
     );
+  }
+
+  /**
+   * Returns the size of the next piece when it is due. A waiting write gets the rest at once: each piece takes several event loop turns, and
+   * a busy leader would mistake dozens of them for a stalled disk.
+   */
+  *#nextPiece(made: number): Steps<number> {
+    yield* this.#pause(made);
+    return this.#isAwaited ? Number.POSITIVE_INFINITY : PIECE_BYTES;
   }
 
   /**
@@ -131,7 +140,7 @@ export class SegmentFiles {
     };
   }
 
-  /** Stops pausing, because a caller is waiting for the segment that is being prepared. */
+  /** Has the rest of the next segment allocated at once, because a caller is waiting for it. */
   #stopPausing(): void {
     this.#isAwaited = true;
     this.#endPause?.();
@@ -282,23 +291,23 @@ export class SegmentFiles {
 /**
  * Creates a zero-filled segment, and makes both the file and its directory entry durable.
  *
- * @param pause runs between two pieces, with the number of bytes allocated so far.
+ * @param nextPiece runs between two pieces, with the number of bytes allocated so far, and returns the size of the next one.
  * @throws DiskError after removing the partial file.
  */
 export function* createSegment(
   env: Environment,
   number: number,
   bytes: number,
-  pause?: (made: number) => Steps<void>,
+  nextPiece?: (made: number) => Steps<number>,
 ): Steps<Segment> {
   const name = segmentName(number);
   const file = yield* open(env.disk, name, 'create');
   try {
-    for (let length = 0; length < bytes; ) {
-      length = Math.min(bytes, length + PIECE_BYTES);
+    for (let length = 0, piece = PIECE_BYTES; length < bytes; ) {
+      length = Math.min(bytes, length + piece);
       yield* allocate(file, length);
       yield* sync(file);
-      if (pause !== undefined && length < bytes) yield* pause(length);
+      if (nextPiece !== undefined && length < bytes) piece = yield* nextPiece(length);
     }
     yield* syncDirectory(env.disk);
   } catch (error) {
