@@ -9,18 +9,18 @@ import type { HttpEnv } from './raw-path.ts';
 const MAX_WAIT_MS = 10_000;
 
 /**
- * Waits until the tenant has time, and capacity for the resource. Then it calls `take`, before any other request can use them.
+ * Waits until `isFree` returns true. Then it calls `take`, before any other request can use the tenant's share.
  * @throws HttpError `OVERLOADED`.
  */
 export async function awaitShare(
   context: Context<HttpEnv>,
   shares: Shares,
   tenant: Tenant,
-  resource: Resource,
+  isFree: () => boolean,
   take: () => void,
 ): Promise<void> {
   const waitEnd = shares.clock.now() + MAX_WAIT_MS;
-  while (!(tenant.hasTime && tenant.hasCapacity(resource))) {
+  while (!isFree()) {
     if (shares.clock.now() >= waitEnd)
       throw overloadedError(context, 'sends too many requests: try again later');
     const timers: Timer[] = [];
@@ -31,6 +31,32 @@ export async function awaitShare(
     if (context.env.incoming.socket.destroyed) throw clientAborted();
   }
   take();
+}
+
+/**
+ * Waits for the subject's share of the resources, and holds the amounts until `work` has settled, even if the client has left by then.
+ * With `isCharged`, the request has paid for its time already, and does not wait for the debt that this has caused.
+ * @throws HttpError `OVERLOADED`.
+ */
+export async function withShare<Result>(
+  context: Context<HttpEnv>,
+  shares: Shares,
+  { isCharged = false, ...amounts }: Partial<Record<Resource, number>> & { readonly isCharged?: boolean },
+  work: () => Promise<Result>,
+): Promise<Result> {
+  const tenant = context.get('tenant');
+  if (tenant === undefined) return await work();
+  const resources = Object.keys(amounts) as Resource[];
+  const add = (sign: 1 | -1): void => {
+    for (const each of resources) tenant.add(each, sign * (amounts[each] ?? 0));
+  };
+  const isFree = () => (isCharged || tenant.hasTime) && resources.every((each) => tenant.hasCapacity(each));
+  await awaitShare(context, shares, tenant, isFree, () => add(1));
+  try {
+    return await work();
+  } finally {
+    add(-1);
+  }
 }
 
 /** Returns the error for a request beyond the share of its subject, and closes the connection after the response. */

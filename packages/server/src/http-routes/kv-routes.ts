@@ -2,12 +2,14 @@ import { setImmediate } from 'node:timers/promises';
 import type { KvCommand, KvResult } from '@smalti/keyspace';
 import { gatewayOf, guardedHandle, type KvService } from '@smalti/node/internal';
 import { type Context, Hono } from 'hono';
+import { withShare } from '../http-requests/await-share.ts';
 import { awaitGroup, handleOf, setPositionHeaders, withTracing } from '../http-requests/group-handles.ts';
 import { badRequest, HttpError } from '../http-requests/http-error.ts';
 import { parseConsistency } from '../http-requests/parameters.ts';
 import { computeEtag, isNotModified, parsePreconditions } from '../http-requests/preconditions.ts';
 import { decodeKey, type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
 import { readBody } from '../http-requests/read-body.ts';
+import type { Shares } from '../shares/shares.ts';
 import { type KeyWrite, writeIf } from './conditional-write.ts';
 import { noSuchPath } from './route-catalogue.ts';
 import { parseSequence } from './session-routes.ts';
@@ -17,8 +19,13 @@ export const KEY_PATH_PREFIX = '/kv/';
 const PIECE_BYTES = 256 * 1024;
 
 /** `/kv/{key}`: raw bytes, linearizable by default, and conditional by ETag. */
-export function kvRoutes(service: KvService, maxValueBytes: number): Hono<HttpEnv> {
+export function kvRoutes(service: KvService, shares: Shares, maxValueBytes: number): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
+  const writeInShare = (context: Context<HttpEnv>, key: string, command: KeyWrite): Promise<KvResult> => {
+    const callBytes = key.length + (command.op === 'set' ? command.value.length : 0);
+    const share = { calls: 1, callBytes, isCharged: true };
+    return withShare(context, shares, share, () => write(context, service, key, command));
+  };
 
   app.use(`${KEY_PATH_PREFIX}*`, (context, next) => {
     // The pattern also matches the path without its trailing slash.
@@ -55,14 +62,14 @@ export function kvRoutes(service: KvService, maxValueBytes: number): Hono<HttpEn
       throw badRequest('Content-Range is not supported in a PUT: send the whole value');
     }
     const plain = { when: 'always', expiry: 'never', get: false } as const;
-    await write(context, service, key, { op: 'set', key, value, ...plain });
+    await writeInShare(context, key, { op: 'set', key, value, ...plain });
     context.header('etag', await computeEtag(value));
     return context.body(null, 204);
   });
 
   app.delete(`${KEY_PATH_PREFIX}*`, async (context) => {
     const key = parseKey(context);
-    const result = await write(context, service, key, { op: 'del', keys: [key] });
+    const result = await writeInShare(context, key, { op: 'del', keys: [key] });
     if (result.kind === 'integer' && result.value === 0) throw notFound();
     return context.body(null, 204);
   });

@@ -10,7 +10,7 @@ import { encodeCall, inputCodec } from '@smalti/machine/internal';
 import { gatewayOf, type NodeService } from '@smalti/node/internal';
 import { type Context, Hono } from 'hono';
 import type { ContentfulStatusCode } from 'hono/utils/http-status';
-import { awaitShare } from '../http-requests/await-share.ts';
+import { withShare } from '../http-requests/await-share.ts';
 import { awaitGroup, handleOf, setPositionHeaders, withTracing } from '../http-requests/group-handles.ts';
 import { badRequest, HttpError } from '../http-requests/http-error.ts';
 import { parseConsistency } from '../http-requests/parameters.ts';
@@ -36,8 +36,8 @@ interface Answer {
 }
 
 const CALL_KINDS = [
-  { kind: 'command', plural: 'commands', resource: 'calls', run: runCommand },
-  { kind: 'query', plural: 'queries', resource: 'httpQueries', run: runQuery },
+  { kind: 'command', plural: 'commands', run: runCommand },
+  { kind: 'query', plural: 'queries', run: runQuery },
 ] as const;
 
 /** The status of a failed call, by its reason. A handler's own reasons get 422, because proxies and clients repeat a request after 503. */
@@ -66,15 +66,15 @@ export function serviceRoutes(service: NodeService, shares: Shares, maxBodyBytes
   const app = new Hono<HttpEnv>({ getPath: rawPath });
   const unlimited = new Tenant(shares, () => {});
 
-  for (const { kind, plural, resource, run } of CALL_KINDS) {
+  for (const { kind, plural, run } of CALL_KINDS) {
     app.post(`/${plural}/:name`, async (context) => {
       const hooks = requireService(service);
       const name = context.req.param('name');
       const { ticket, tenant = unlimited } = context.var;
       ticket?.authorizeCustom(plural, name);
       const body = await readBody(context, maxBodyBytes);
-      await awaitShare(context, shares, tenant, resource, () => tenant.add(resource, 1));
-      try {
+      const amounts = kind === 'command' ? { calls: 1, callBytes: body.length } : { httpQueries: 1 };
+      return await withShare(context, shares, amounts, async () => {
         const sent = { name, input: tenant.timed(() => parseInput(body)) };
         const origin = {
           caller: ticket?.principal ?? null,
@@ -86,12 +86,10 @@ export function serviceRoutes(service: NodeService, shares: Shares, maxBodyBytes
           run(service, { context, hooks, tenant, call }),
         );
         return sendAnswer(context, tenant, answer);
-      } catch (error) {
+      }).catch((error: unknown) => {
         if (!(error instanceof SmaltiError)) throw error;
         throw withReason(ticket === undefined ? error : hideException(error));
-      } finally {
-        tenant.add(resource, -1);
-      }
+      });
     });
     app.all(`/${plural}/:name`, (context) => {
       requireService(service);

@@ -79,7 +79,7 @@ export function createApp(
   }
   app.route('/', serviceRoutes(service, shares, maxValueBytes));
   if (usesKeyspace(service)) {
-    app.route('/', kvRoutes(service, maxValueBytes));
+    app.route('/', kvRoutes(service, shares, maxValueBytes));
     app.route('/', listingRoutes(service, access, adminToken));
   } else {
     for (const path of KEYSPACE_PATHS) app.all(path, () => Promise.reject(noKeyspaceError(service)));

@@ -46,7 +46,8 @@ export function enforceShare(
     const isChunked = req.header('transfer-encoding') !== undefined;
     if (req.method === 'PUT' || req.method === 'POST')
       return Math.min(Number(req.header('content-length') ?? (isChunked ? maxValueBytes : 0)), maxValueBytes);
-    if (req.method !== 'GET' || !usesKeyspace(service)) return 0;
+    // A HEAD request reads the whole value too, to compute its entity tag.
+    if ((req.method !== 'GET' && req.method !== 'HEAD') || !usesKeyspace(service)) return 0;
     const result = service.machine.query({ op: 'strlen', key: parseKey(context) });
     return result.kind === 'integer' ? Number(result.value) : 0;
   };
@@ -56,7 +57,8 @@ export function enforceShare(
     if (ticket?.isLimited !== true) return await next();
     const tenant = tenantOf(context, ticket);
     context.set('tenant', tenant);
-    await awaitShare(context, shares, tenant, 'bodyBytes', () => {
+    const isFree = () => tenant.hasTime && tenant.hasCapacity('bodyBytes');
+    await awaitShare(context, shares, tenant, isFree, () => {
       if (context.req.method === 'PUT' && gateway.isShortOfMemory)
         throw gateway.errorOf({ refused: 'memory', isLimited: true });
       const bytes = valueBytes(context);

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createServer, get as httpGet } from 'node:http';
+import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { getRequestListener } from '@hono/node-server';
 import { encodePlain } from '@smalti/client/internal';
@@ -8,8 +8,8 @@ import type { KvCommand } from '@smalti/keyspace';
 import { brokerOf, gatewayOf } from '@smalti/node/internal';
 import { afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createApp } from '../../src/http/app.ts';
-import { UNKNOWN_JOB_MS } from '../../src/shares/costs.ts';
-import { type ShareLimits, Shares } from '../../src/shares/shares.ts';
+import { HANDSHAKE_MS, HTTP_REQUEST_MS, UNKNOWN_JOB_MS } from '../../src/shares/costs.ts';
+import { BURST_MS, type ShareLimits, Shares } from '../../src/shares/shares.ts';
 import { Tenant } from '../../src/shares/tenant.ts';
 import {
   follow,
@@ -420,34 +420,63 @@ it.each([{ write: ['cart'] }, { write: ['cart'], lock: ['*'] }])(
   },
 );
 
-it.each([
-  ['time', (tenant: Tenant) => tenant.delay(10_000)],
-  ['values in flight', (tenant: Tenant) => tenant.add('bodyBytes', 2 ** 24)],
-])('an HTTP request whose subject has used up its %s is refused after ten seconds', async (_, useUp) => {
-  const { shares, endpoint, tenantOf, advance, timers } = sharedEndpoint();
-  const app = createApp(
-    member,
-    silentLogger,
-    { maxValueBytes: 1_024, adminToken: null },
-    endpoint.access,
-    shares,
-  );
-  const server = createServer(getRequestListener(app.fetch));
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => void server.close());
-  const ask = async (subject: string) => {
-    const ticket = ticketFor({ read: ['*'] }, { subject, expiresAt: Date.now() + 3_600_000 });
-    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/kv/missing`;
-    const [response] = await once(
-      httpGet(url, { agent: false, headers: { authorization: `Bearer ${ticket}` } }),
-      'response',
-    );
-    return response.resume().statusCode;
-  };
-  useUp(tenantOf('ada'));
-  const waiting = ask('ada');
-  expect(await ask('bob')).toBe(404);
-  while (timers.size < 2) await new Promise(setImmediate);
-  advance(10_000);
-  expect(await waiting).toBe(503);
+describe('an HTTP request', () => {
+  async function serve() {
+    const shared = sharedEndpoint();
+    const options = { maxValueBytes: 1_024, adminToken: null };
+    const app = createApp(member, silentLogger, options, shared.endpoint.access, shared.shares);
+    const server = createServer(getRequestListener(app.fetch));
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => void server.close());
+    const ask = async (subject: string, method: string, key: string, body?: string) => {
+      const ticket = ticketFor({ write: ['*'] }, { subject, expiresAt: Date.now() + 3_600_000 });
+      const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/kv/${key}`;
+      const headers = { authorization: `Bearer ${ticket}` };
+      const [response] = await once(request(url, { method, agent: false, headers }).end(body), 'response');
+      return response.resume().statusCode;
+    };
+    return { ...shared, ask };
+  }
+
+  it.each([
+    ['GET', 'time', (tenant: Tenant) => tenant.delay(10_000)],
+    ['GET', 'values in flight', (tenant: Tenant) => tenant.add('bodyBytes', 2 ** 24)],
+    ['PUT', 'bytes of calls', (tenant: Tenant) => tenant.add('callBytes', 2 ** 21)],
+    ['DELETE', 'calls', (tenant: Tenant) => tenant.add('calls', 1_024)],
+  ])('with %s is refused after ten seconds if its subject has used up its %s', async (method, _, useUp) => {
+    const { ask, tenantOf, advance, timers } = await serve();
+    useUp(tenantOf('ada'));
+    const waiting = ask('ada', method, 'missing');
+    expect(await ask('bob', 'GET', 'missing')).toBe(404);
+    while (timers.size < 2) await new Promise(setImmediate);
+    advance(10_000);
+    expect(await waiting).toBe(503);
+  });
+
+  it('with PUT counts as a call of its size until it has settled', async () => {
+    const { ask, shares } = await serve();
+    const add = vi.spyOn(Tenant.prototype, 'add');
+    expect(await ask('ada', 'PUT', 'put', 'v'.repeat(1_000))).toBe(204);
+    expect(add).toHaveBeenCalledWith('callBytes', 1_003);
+    expect(shares.pool.used).toMatchObject({ calls: 0, callBytes: 0 });
+  });
+
+  it('with PUT does not wait for the debt of its own charge', async () => {
+    const { ask, tenantOf } = await serve();
+    const tenant = tenantOf('ada');
+    tenant.delay(BURST_MS - HANDSHAKE_MS - HTTP_REQUEST_MS / 2);
+    expect(await ask('ada', 'PUT', 'put', 'v')).toBe(204);
+    expect(tenant.isInDebt).toBe(true);
+  });
+
+  it('with HEAD costs as much time as one with GET', async () => {
+    const { ask, shares } = await serve();
+    await ask('eve', 'PUT', 'hashed', 'v'.repeat(1_000));
+    const costOf = async (method: string) => {
+      const before = shares.pool.time.used(0);
+      expect(await ask('ada', method, 'hashed')).toBe(200);
+      return shares.pool.time.used(0) - before;
+    };
+    expect(await costOf('HEAD')).toBeCloseTo(await costOf('GET'), 6);
+  });
 });
