@@ -10,6 +10,7 @@ import { directoryArchive } from '@smalti/platform-node';
 import { openSmalti } from 'smalti';
 import { expect, it, onTestFinished } from 'vitest';
 import { axeViolations, TestBrowser } from '../../processes/browser.ts';
+import { SLOW_ELECTIONS } from '../../processes/cluster.ts';
 import { DashboardDriver, saveScreenshot, textOf } from '../../processes/dashboard-driver.ts';
 
 const REFUSAL = '403 InvalidAccessKeyId <img src=x onerror=alert(1)>';
@@ -42,6 +43,8 @@ it("a follower's dashboard and status show that backups fail", {
     logger: silentLogger,
     peers: nodes.map(({ listen }) => listen),
     plugins: { archive },
+    // A new leader reports no error until its own first upload has failed.
+    timing: SLOW_ELECTIONS,
   };
   const members = await Promise.all(nodes.map((node) => openSmalti({ ...common, ...node })));
   onTestFinished(async () => {
