@@ -398,6 +398,49 @@ describe('a time, after the clock was set back', () => {
     expect(await selected(replica, 5_500)).toBe(7);
   });
 
+  /** Begins the archive with a lead of an hour. The commands 3 to 6 follow every `everyMs`. */
+  async function withInitialLead(everyMs: number, archive = new MemoryArchive()): Promise<Replica> {
+    const replica = new Replica(archive);
+    replica.leadMs = HOUR_MS;
+    await replica.backUp();
+    replica.write(4, everyMs);
+    return replica;
+  }
+
+  it('is refused if the archive begins with a stale clock, until that has made up for its step', async () => {
+    const replica = await withInitialLead(HOUR_MS / 2);
+    expect(await selected(replica, -1_000)).toBe(3);
+    await replica.setClockBack(-HOUR_MS);
+    expect([await selected(replica, -1_000), await selected(replica, 1_000)]).toEqual([[1, 3], 4]);
+  });
+
+  it('is refused if only the correction of that clock passed it, but not afterwards', async () => {
+    const replica = await withInitialLead(1_000);
+    await replica.setClockBack(-HOUR_MS);
+    replica.write(2);
+    expect([await selected(replica, 1_500), await selected(replica, 5_500)]).toEqual([[1, 6], 8]);
+  });
+
+  it('is refused if it lies in an outage after which that clock was corrected', async () => {
+    const replica = await withInitialLead(1_000);
+    replica.restart(9 * HOUR_MS);
+    await replica.setClockBack(-HOUR_MS);
+    expect(await selected(replica, 1_500)).toEqual([1, 6]);
+  });
+
+  it('is not refused because a checkpoint has lost the record with its lead', async () => {
+    const archive = new MemoryArchive();
+    const replica = await withInitialLead(1_000, archive);
+    const isRecord = (key: string) => key.includes('/histories-1/');
+    const records = [...archive.objects].filter(([key]) => isRecord(key));
+    await replica.backUp();
+    for (const key of [...archive.objects.keys()].filter(isRecord)) archive.objects.delete(key);
+    for (const [key, bytes] of records) archive.objects.set(key, bytes);
+    const history = await historyOf(replica);
+    expect(history.checkpoints.map((each) => each.time - history.pointOf(each).time)).toEqual([HOUR_MS, 0]);
+    expect(await expectRestore(replica, history, { time: START_TIME - HOUR_MS + 1_500 })).toBe(3);
+  });
+
   it('is not refused long after a small step, although no entry lies between them', async () => {
     const replica = await replicaWithBackup();
     await replica.setClockBack(2_000);

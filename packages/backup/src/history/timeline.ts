@@ -54,7 +54,7 @@ export interface StateAtTime {
 /** The dates of one history. */
 export class Timeline {
   readonly #segments: readonly Segment[];
-  /** The first and the last entry of each segment, and the checkpoints outside the segments, in ascending order. */
+  /** The first and the last entry of each segment, and the checkpoints, in ascending order. */
   readonly #points: readonly DatedPoint[];
   readonly #readSegment: (segment: Segment) => Promise<readonly Entry[]>;
 
@@ -91,8 +91,10 @@ export class Timeline {
     for (const pass of passes)
       if (!(/* mark: is-correction */ (await this.#isClockCorrection(pass, time)))) possible.push(pass);
     const chosen = possible.pop();
+    const mayBeginStale = chosen !== undefined && /* mark: begins-stale */ this.#mayBeginStale(chosen, time);
     const isCertain =
       chosen?.isKnown === true &&
+      !mayBeginStale &&
       (chosen.isShown || chosen === passes.at(-1)) &&
       possible.every((each) => this.#isJumpAhead(each, chosen)) &&
       !(await this.#mayClockBeStale(chosen, time, possible.at(-1)));
@@ -104,6 +106,7 @@ export class Timeline {
       const period = this.#findStalePeriod(pass, time);
       return period === null ? [pass.before] : [pass.before, inCalendar(this.#pointAt(period.start))];
     });
+    if (mayBeginStale) meant.push(inCalendar(this.#pointAt(0)));
     const points = [...new Map(meant.map((each) => [each.index, each])).values()].sort(byIndex);
     const message = `${new Date(time).toISOString()} is ambiguous, because the cluster's clock was set back: select one of the indexes ${points.map(({ index }) => index).join(', ')}`;
     throw new SmaltiError('BAD_OPTION', message, { details: { points } });
@@ -175,6 +178,19 @@ export class Timeline {
     if (period === null) return false;
     const wasAhead = pass.isShown && (await this.#hasTerm(period.start + 1, previous?.term));
     return !wasAhead || [undefined, previous?.term].includes(await this.#termAt(period.end));
+  }
+
+  /**
+   * Returns true if `pass` may lie in a stale period that began before the archive. The first point's lead counts as the step back. Only a
+   * segment shows that it is given back, because a checkpoint whose record is lost has no lead.
+   */
+  #mayBeginStale({ at, isShown }: TimeCrossing, time: number): boolean {
+    const [first, point] = [this.#pointAt(0), this.#pointAt(at)];
+    const correctedMs = (1 - CORRECTED_SHARE) * first.leadMs;
+    if (first.leadMs < CLOCK_TOLERANCE_MS || point.leadMs <= correctedMs) return false;
+    const end = this.#segments.find(({ leadMs }) => leadMs <= correctedMs)?.first;
+    if (end === undefined || end <= point.index) return false;
+    return isShown ? time < first.time : end === this.#pointAt(at + 1).index || dateOf(point) < first.time;
   }
 
   /** Returns true if the clock may have jumped ahead in `pass` by mistake. Its correction then cannot go back to before that jump. */

@@ -215,6 +215,11 @@ export const BUGS: readonly Bug[] = [
       marks: { 'repeats-in-gap': 'false' },
       symptom: /may have shown it again in a gap of the log/,
     },
+    'step-before-archive-ignored': {
+      what: 'A restore by time ignores that the clock was set back before the archive begins',
+      marks: { 'begins-stale': 'false' },
+      symptom: /the archive begins with a stale clock/,
+    },
     'common-past-proves-lineage': {
       what: 'A record that shares only the common past with two histories joins the wrong one',
       marks: { 'common-end': '0' },
