@@ -382,9 +382,7 @@ class Run {
     if (!(await this.#until('every member accepts a write', limitMs, () => this.#allAcceptedWrite(healed))))
       return;
     if (!(await this.#until(known, limitMs, () => this.#hasConverged()))) return;
-    for (const { id } of this.#activeMembers) this.#world.faultyProviders.get(id)?.probe.sendRequests();
-    if (!(await this.#until('no resources are held', LIVENESS_TIMEOUT_MS, () => this.#areQueuesEmpty())))
-      return;
+    if (!(await this.#waitForEmptyQueues())) return;
     for (const key of this.#clients.keys.all) {
       for (const member of this.#activeMembers) this.#clients.read(key, member);
     }
@@ -549,6 +547,18 @@ class Run {
       if (status.applied.index !== status.log.last) return false;
     }
     return ends.size === 1;
+  }
+
+  /** A sync provider drops a request that waits too long for its rate limit, so the probe asks again, as a sync session does. */
+  async #waitForEmptyQueues(): Promise<boolean> {
+    const { sim, faultyProviders } = this.#world;
+    const probes = () => this.#activeMembers.flatMap(({ id }) => faultyProviders.get(id)?.probe ?? []);
+    const attemptMs = LIVENESS_TIMEOUT_MS / 2;
+    const retryAt = sim.now + attemptMs;
+    for (const probe of probes()) probe.sendRequests();
+    await this.#stepUntil(() => this.#areQueuesEmpty() || sim.now > retryAt);
+    for (const probe of probes()) if (probe.unanswered.length > 0) probe.sendRequests();
+    return this.#until('no resources are held', attemptMs, () => this.#areQueuesEmpty());
   }
 
   /** Returns true if no queue holds anything and every sync provider has its full capacity. */
