@@ -301,6 +301,32 @@ describe('a time, after the clock was set back', () => {
     expect([await selected(replica, 5_500), await selected(replica, 13_500)]).toEqual([7, 18]);
   });
 
+  it('is refused if the clock may have shown it again just before a jump, but not if the jump passed it', async () => {
+    const replica = await replicaWithBackup();
+    await replica.setClockBack(8_000);
+    replica.write(2);
+    replica.jumpAhead(HOUR_MS, 2_000);
+    await replica.setClockBack(-8_000);
+    expect([await selected(replica, 5_500), await selected(replica, 6_500)]).toEqual([[7, 12, 15], 8]);
+  });
+
+  it('is refused if a stale clock has made up for its step, and may have shown it before its correction', async () => {
+    const replica = await replicaWithBackup();
+    await replica.setClockBack(2_000);
+    replica.write(3);
+    replica.jumpAhead(HOUR_MS, 2_000);
+    await replica.setClockBack(-2_000);
+    expect(await selected(replica, 12_000)).toEqual([12, 16]);
+  });
+
+  it('selects the later entry if a jump in an idle group looks smaller than it was', async () => {
+    const replica = await replicaWithBackup();
+    replica.jumpAhead(2 * HOUR_MS, 64 * HOUR_MS);
+    await replica.setClockBack(2 * HOUR_MS);
+    replica.write(2, HOUR_MS / 3);
+    expect(await selected(replica, 64.5 * HOUR_MS)).toBe(15);
+  });
+
   it('is refused if only the correction passed it, because the stale entries may be older or newer', async () => {
     const replica = await withStaleClock();
     await replica.setClockBack(-HOUR_MS);

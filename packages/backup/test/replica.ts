@@ -7,6 +7,7 @@ import {
   textCodec,
   toIndex,
   toTerm,
+  writeSafeInteger,
 } from '@smalti/core';
 import { encodeMarker, encodeOutcome } from '@smalti/core/checkpoint';
 import { Framer } from '@smalti/core/internal';
@@ -109,6 +110,14 @@ export class Replica implements CommittedLog {
     this.leadMs += ms;
     this.#append(EntryKind.tick, new Uint8Array(24));
     await this.uploadLog();
+  }
+
+  /** Lets `idleMs` pass, and logs a jump of group time. As a leader does, it allows for a drift of 1/64 of the idle time. */
+  jumpAhead(ms: number, idleMs: number): void {
+    const payload = new Uint8Array(8);
+    writeSafeInteger(new DataView(payload.buffer), 0, Math.ceil(ms - idleMs / 64));
+    this.now += idleMs + ms;
+    this.#append(EntryKind.tick, payload);
   }
 
   /** Begins a new term, after `ms` of group time. */

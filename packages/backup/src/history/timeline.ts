@@ -2,7 +2,7 @@
  * Finds the state at a calendar time. Calendar time falls when the clocks are set back, so a history can pass one time several times, and
  * can jump over it. Only a pass during which the clock showed that time is certain.
  */
-import { type Entry, EntryKind, payloadOf, SmaltiError } from '@smalti/core';
+import { type Entry, EntryKind, payloadOf, readSafeInteger, SmaltiError } from '@smalti/core';
 import type { Segment } from '../archive/log-layout.ts';
 import { byIndex, type LogPoint } from './claims.ts';
 
@@ -30,6 +30,8 @@ interface TimeCrossing {
   readonly isKnown: boolean;
   /** True if the clock showed the time. Otherwise it may have jumped over it, as it also does in an outage. */
   readonly isShown: boolean;
+  /** True if a logged jump is too small to explain the pass, so the clock may have run on to the time before it jumped. */
+  readonly mayPrecedeJump?: boolean;
   /** The term of the first entry after the time, if that was read. */
   readonly term?: number;
   /** The error of a segment that cannot be read. Such a pass counts as shown, so that no other is taken in its place. */
@@ -150,18 +152,21 @@ export class Timeline {
     ) as Entry;
     const { stamp = point.time } = entries[after.index - 1 - segment.first] ?? {};
     const before = { index: after.index - 1, time: stamp - point.leadMs };
+    const jumpMs = loggedJumpOf(after);
     // A new term begins with an empty entry, and may follow an outage. Only an estimated lead changes without a tick.
     const hasJumped =
       after.kind === EntryKind.tick
-        ? payloadOf(after).subarray(0, TIME_JUMP_FIELD_BYTES).some(Boolean)
+        ? jumpMs > 0
         : after.kind === EntryKind.empty || next.leadMs !== point.leadMs;
     const isShown = before.time === time || (!hasJumped && time < after.stamp - point.leadMs);
-    return { at, before, isKnown: true, isShown, term: after.term };
+    const mayPrecedeJump = jumpMs > 0 && time < after.stamp - jumpMs - point.leadMs;
+    return { at, before, isKnown: true, isShown, mayPrecedeJump, term: after.term };
   }
 
   /** Returns true if a stale clock was set forward over the time. Between two terms, an outage would look the same. */
   async #isClockCorrection(pass: TimeCrossing, time: number): Promise<boolean> {
-    const period = pass.isShown ? null : this.#findStalePeriod(pass, time);
+    if (pass.isShown || /* mark: precedes-jump */ pass.mayPrecedeJump) return false;
+    const period = this.#findStalePeriod(pass, time);
     return period !== null && (await this.#hasTerm(period.start + 1, pass.term));
   }
 
@@ -245,6 +250,12 @@ export class Timeline {
   #segmentWith(from: number, to: number): Segment | undefined {
     return this.#segments.find(({ first, last }) => first <= from && to <= last);
   }
+}
+
+function loggedJumpOf(entry: Entry): number {
+  const payload = payloadOf(entry);
+  if (entry.kind !== EntryKind.tick || payload.length < TIME_JUMP_FIELD_BYTES) return 0;
+  return readSafeInteger(new DataView(payload.buffer, payload.byteOffset), 0);
 }
 
 function dateOf({ time, leadMs }: DatedPoint): number {

@@ -220,6 +220,11 @@ export const BUGS: readonly Bug[] = [
       marks: { 'begins-stale': 'false' },
       symptom: /the archive begins with a stale clock/,
     },
+    'time-before-jump-ignored': {
+      what: 'A restore by time ignores that the clock ran on between the last entry and a jump',
+      marks: { 'precedes-jump': 'false' },
+      symptom: /shown it again just before a jump/,
+    },
     'common-past-proves-lineage': {
       what: 'A record that shares only the common past with two histories joins the wrong one',
       marks: { 'common-end': '0' },
