@@ -19,7 +19,11 @@ const CLOCK_ERRORS_MS = [2 * 3_600_000, 3 * DAY_MS, 400 * DAY_MS];
 
 /** The violated invariants of a run, and what happened during the run. */
 export interface RestoreRun {
-  readonly isOriginalDestroyed: boolean;
+  /**
+   * True if retention may have had no checkpoint to delete. The past that two histories share is kept, and so is the history of an original
+   * that has ended. The remaining days can all be retained, especially while group time is days ahead.
+   */
+  readonly mayKeepAllCheckpoints: boolean;
   readonly problems: readonly string[];
   readonly counts: RestoreOracle['counts'];
   readonly timeline: readonly string[];
@@ -206,5 +210,8 @@ export async function runRestores(seed: number): Promise<RestoreRun> {
   } catch (error) {
     oracle.problems.add((error as Error).message);
   }
-  return { problems: [...oracle.problems], counts: oracle.counts, timeline, isOriginalDestroyed };
+  const { counts } = oracle;
+  const mayKeepAllCheckpoints =
+    isOriginalDestroyed || (counts.writers > 1 && original.cluster.log.aheadMs > DAY_MS);
+  return { problems: [...oracle.problems], counts, timeline, mayKeepAllCheckpoints };
 }

@@ -23,16 +23,15 @@ describe('ten days of backups, with store faults, leader changes, wrong clocks a
     ...(THOROUGH
       ? [
           9, 46, 78, 92, 102, 120, 122, 140, 168, 34245516, 34245552, 34245592, 141605184, 211516882,
-          446017032, 446017045, 517146418, 822510459,
+          446017032, 446017045, 517146418, 699840844, 822510459,
         ]
       : []),
   ])('offer only true states, and keep what retention promises: seed %i', async (seed) => {
-    const { problems, counts, isOriginalDestroyed } = await runRestores(seed);
+    const { problems, counts, mayKeepAllCheckpoints } = await runRestores(seed);
     expect(problems).toEqual([]);
     expect(counts.restores).toBeGreaterThan(100);
     expect(counts.deletedSegments).toBeGreaterThan(0);
-    // A copy keeps the backups of an original that has ended, and its own first generation may still hold a retained day.
-    if (!isOriginalDestroyed || seed === 30) expect(counts.deletedManifests).toBeGreaterThan(0);
+    if (!mayKeepAllCheckpoints || seed === 30) expect(counts.deletedManifests).toBeGreaterThan(0);
     // Even seeds have a copy, but an outage can keep one of the two clusters from writing.
     expect(Math.min(counts.histories, 2)).toBe(Math.max(counts.writers, 1));
     if (seed === 30) expect(counts.writers).toBe(2);
