@@ -319,6 +319,25 @@ describe('a time, after the clock was set back', () => {
     expect(await selected(replica, 12_000)).toEqual([12, 16]);
   });
 
+  it.each([
+    [1_000, [12, 14, 16, 18]],
+    [30_000, [14, 16, 18]],
+  ])(
+    'is refused if it precedes the correction of a stale clock that wrote after %i ms, and a second one shows it',
+    async (ms, expected) => {
+      const replica = await replicaWithBackup();
+      await replica.setClockBack(20_000);
+      replica.write(1, ms);
+      replica.jumpAhead(5_000, 70_000 - ms);
+      await replica.setClockBack(-20_000);
+      await replica.setClockBack(60_000);
+      replica.write(2, 20_000);
+      replica.restart();
+      await replica.setClockBack(-60_000);
+      expect(await selected(replica, 50_000)).toEqual(expected);
+    },
+  );
+
   it('selects the later entry if a jump in an idle group looks smaller than it was', async () => {
     const replica = await replicaWithBackup();
     replica.jumpAhead(2 * HOUR_MS, 64 * HOUR_MS);

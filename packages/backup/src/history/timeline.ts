@@ -181,7 +181,8 @@ export class Timeline {
   ): Promise<boolean> {
     const period = this.#findStalePeriod(pass, time);
     if (period === null) return false;
-    const wasAhead = pass.isShown && (await this.#hasTerm(period.start + 1, previous?.term));
+    const wasAhead =
+      pass.isShown && !previous?.mayPrecedeJump && (await this.#hasTerm(period.start + 1, previous?.term));
     return !wasAhead || [undefined, previous?.term].includes(await this.#termAt(period.end));
   }
 
