@@ -412,6 +412,67 @@ describe('a time, after the clock was set back', () => {
     );
   });
 
+  /** Runs a day ahead for two hours, is set back an hour too far, and writes the commands 17 and 18. */
+  async function withClockSetBackTooFar(): Promise<Replica> {
+    const replica = await replicaWithBackup();
+    replica.restart(24 * HOUR_MS);
+    replica.write(2, HOUR_MS);
+    await replica.setClockBack(25 * HOUR_MS);
+    replica.write(2);
+    return replica;
+  }
+
+  it('is refused before the second step of a correction that went too far, but not afterwards', async () => {
+    const replica = await withClockSetBackTooFar();
+    await replica.setClockBack(-HOUR_MS);
+    replica.write(2);
+    expect(await selected(replica, HOUR_MS + 11_500)).toEqual([12, 15, 17]);
+    expect(await selected(replica, 2 * HOUR_MS + 11_500)).toEqual([12, 15, 18]);
+    expect(await selected(replica, 2 * HOUR_MS + 13_500)).toBe(20);
+  });
+
+  it('is refused before the second step of a correction that fell short', async () => {
+    const replica = await withStaleClock();
+    await replica.setClockBack(60_000 - HOUR_MS);
+    replica.write(2);
+    await replica.setClockBack(-60_000);
+    expect(await selected(replica, 13_500)).toEqual([13, 19]);
+    // A suspension after a clock that was ahead would leave the same step.
+    expect(await selected(replica, 5_500)).toEqual([7, 13, 19]);
+  });
+
+  it('is refused before the second step of a correction, although a small step back lies between', async () => {
+    const replica = await withClockSetBackTooFar();
+    await replica.setClockBack(2_000);
+    replica.write(2, 60_000);
+    await replica.setClockBack(-HOUR_MS);
+    expect(await selected(replica, HOUR_MS + 90_000)).toEqual([12, 15, 20]);
+  });
+
+  it('is refused for as long after a step back as a later suspension lasts', async () => {
+    const replica = await withClockSetBackTooFar();
+    replica.write(11, HOUR_MS);
+    await replica.setClockBack(-8 * HOUR_MS);
+    expect(await selected(replica, 8.5 * HOUR_MS)).toEqual([12, 15, 25]);
+    expect(await selected(replica, 9.5 * HOUR_MS)).toBe(26);
+  });
+
+  it('is not refused because an outage gives back a part of the lead', async () => {
+    const replica = await withClockSetBackTooFar();
+    replica.restart();
+    await replica.setClockBack(-HOUR_MS);
+    expect(await selected(replica, HOUR_MS + 11_500)).toBe(17);
+  });
+
+  it('is not refused because the lead decays, or long before a small step forward', async () => {
+    const replica = await withClockSetBackTooFar();
+    for (let i = 0; i < 8; i++) await replica.setClockBack(-250);
+    expect(await selected(replica, HOUR_MS + 11_500)).toBe(17);
+    replica.write(2, 60_000);
+    await replica.setClockBack(-5_000);
+    expect(await selected(replica, HOUR_MS + 90_000)).toBe(27);
+  });
+
   /** Sets the clock back among three entries that are compacted before their upload. */
   async function setBackInGap(replica: Replica, ms: number, everyMs = 1_000): Promise<void> {
     await replica.uploadLog();

@@ -94,9 +94,12 @@ export class Timeline {
       if (!(/* mark: is-correction */ (await this.#isClockCorrection(pass, time)))) possible.push(pass);
     const chosen = possible.pop();
     const mayBeginStale = chosen !== undefined && /* mark: begins-stale */ this.#mayBeginStale(chosen, time);
+    const staleSince = mayBeginStale
+      ? 0
+      : chosen && /* mark: second-step */ (await this.#findReadjustedStep(chosen, time));
     const isCertain =
       chosen?.isKnown === true &&
-      !mayBeginStale &&
+      staleSince === undefined &&
       (chosen.isShown || chosen === passes.at(-1)) &&
       possible.every((each) => this.#isJumpAhead(each, chosen)) &&
       !(await this.#mayClockBeStale(chosen, time, possible.at(-1)));
@@ -108,7 +111,7 @@ export class Timeline {
       const period = this.#findStalePeriod(pass, time);
       return period === null ? [pass.before] : [pass.before, inCalendar(this.#pointAt(period.start))];
     });
-    if (mayBeginStale) meant.push(inCalendar(this.#pointAt(0)));
+    if (staleSince !== undefined) meant.push(inCalendar(this.#pointAt(staleSince)));
     const points = [...new Map(meant.map((each) => [each.index, each])).values()].sort(byIndex);
     const message = `${new Date(time).toISOString()} is ambiguous, because the cluster's clock was set back: select one of the indexes ${points.map(({ index }) => index).join(', ')}`;
     throw new SmaltiError('BAD_OPTION', message, { details: { points } });
@@ -197,6 +200,32 @@ export class Timeline {
     const end = this.#segments.find(({ leadMs }) => leadMs <= correctedMs)?.first;
     if (end === undefined || end <= point.index) return false;
     return isShown ? time < first.time : end === this.#pointAt(at + 1).index || dateOf(point) < first.time;
+  }
+
+  /**
+   * Returns the position of a step back before `pass`, if the same term later sets the clock forward by a part of it, as when a first
+   * correction has missed. The clock may be stale by that part. A suspension looks the same, so this never rules out a pass.
+   */
+  async #findReadjustedStep({ at, isShown }: TimeCrossing, time: number): Promise<number | undefined> {
+    const point = this.#pointAt(at);
+    const steps = this.#points
+      .slice(1)
+      .map(({ leadMs }, from) => ({ from, backMs: leadMs - this.#pointAt(from).leadMs }));
+    const back = steps.slice(0, at).filter(({ backMs }) => backMs >= CLOCK_TOLERANCE_MS);
+    const forward = steps.slice(at).filter(({ backMs }) => -backMs >= CLOCK_TOLERANCE_MS);
+    for (const { from: start } of back.reverse()) {
+      const remainingMs = point.leadMs - this.#pointAt(start).leadMs;
+      if (remainingMs < CLOCK_TOLERANCE_MS) continue;
+      let forwardMs = 0;
+      for (const { from, backMs } of forward) {
+        forwardMs -= backMs;
+        const reached = this.#pointAt(start + 1).time - point.leadMs + Math.min(forwardMs, remainingMs);
+        if (!(isShown ? time < reached : from === at || dateOf(point) < reached)) continue;
+        if (await this.#hasTerm(start + 1, await this.#termAt(from + 1))) return start;
+        break;
+      }
+    }
+    return undefined;
   }
 
   /** Returns true if the clock may have jumped ahead in `pass` by mistake. Its correction then cannot go back to before that jump. */

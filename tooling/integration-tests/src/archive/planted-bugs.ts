@@ -225,6 +225,11 @@ export const BUGS: readonly Bug[] = [
       marks: { 'precedes-jump': 'false' },
       symptom: /shown it again just before a jump/,
     },
+    'second-correction-ignored': {
+      what: 'A restore by time trusts a clock between the two steps of its correction',
+      marks: { 'second-step': 'undefined' },
+      symptom: /before the second step of a correction/,
+    },
     'common-past-proves-lineage': {
       what: 'A record that shares only the common past with two histories joins the wrong one',
       marks: { 'common-end': '0' },
