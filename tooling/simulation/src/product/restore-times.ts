@@ -11,6 +11,8 @@ const MAX_DELAY_MS = 1_000;
 const MAX_WRONG_RUN_MS = 120_000;
 /** A service has no calendar time. Its archive estimates dates, which can repeat, once group time is this far ahead of the leader's clock. */
 const MIN_ESTIMATED_LEAD_MS = 60_000;
+/** The archive takes a jump for the correction of a stale clock only until this share of the step is given back. */
+const CORRECTED_SHARE = 0.9;
 const SAMPLE_COUNT = 12;
 
 /** An applied entry, with its calendar time. */
@@ -64,6 +66,7 @@ export async function checkTimes(
         !areDatesEstimated &&
         !isShownTwice &&
         !mayRepeatInGap(datedEntries, ranges, time) &&
+        !looksLikeSuspension(datedEntries, index, time) &&
         !(await looksLikeOutage(history, later, time))
       )
         fail('is refused as ambiguous, although no wrong clock has shown it');
@@ -98,6 +101,25 @@ function mayRepeatInGap(
     const backMs = leadAt(end) - leadAt(to.index);
     return end > to.index && backMs > 0 && time <= to.time && to.time - backMs <= time;
   });
+}
+
+/**
+ * Returns true if the clock was set back over `time` after entry `index`, and jumped over it again although that step is never corrected, or
+ * already was. A suspension after a clock that was ahead leaves the same log.
+ */
+function looksLikeSuspension(dates: readonly DatedEntry[], index: number, time: number): boolean {
+  let correctedMs = 0;
+  for (const [i, after] of dates.entries()) {
+    const before = dates[i - 1];
+    if (before === undefined || before.index < index || before.time < time === after.time < time) continue;
+    if (after.time < time) correctedMs = after.leadMs - CORRECTED_SHARE * (after.leadMs - before.leadMs);
+    else if (after.leadMs < before.leadMs) {
+      const isCorrection =
+        before.leadMs > correctedMs && dates.slice(i).some(({ leadMs }) => leadMs <= correctedMs);
+      if (!isCorrection) return true;
+    }
+  }
+  return false;
 }
 
 /** Returns true if a stale clock was corrected over `time` in a later term. An outage after a clock that was ahead leaves the same log. */
