@@ -960,6 +960,45 @@ describe('retention', () => {
     expect(await ofCopy.find({ index: end }, signal)).toBeNull();
   });
 
+  it.each([
+    ['a drop in size keeps them', 4],
+    ['a drop in size keeps them before the copy appears', 28],
+    ['the store refuses to delete them', 4],
+    ['a deposed leader has uploaded them too', 4],
+  ])("does not leave the original's first entries after a fork to the copy, if %s", async (cause, hours) => {
+    const archive = new MemoryArchive();
+    const original = await replicaWithBackup(archive);
+    const copy = original.copy();
+    original.write(2);
+    await original.uploadLog();
+    const [keys, index] = [segmentKeys(archive), original.commit];
+    const remove = archive.delete.bind(archive);
+    if (cause.includes('drop')) original.size = 1;
+    else if (cause.includes('deposed')) {
+      const deposed = original.copy();
+      await deposed.uploadLog();
+      original.write(2);
+      await original.uploadLog();
+      deposed.write(1);
+      await deposed.uploadLog();
+    } else
+      archive.delete = async (key, ...rest) => {
+        if (keys.includes(key)) throw new SmaltiError('BAD_OPTION', 'the object is locked');
+        await remove(key, ...rest);
+      };
+    await original.backUp();
+    await run(original, hours);
+    // The copy has a gap in its log, into which those entries fit by index, time and term.
+    copy.write(9);
+    copy.checkpoint();
+    copy.compact();
+    await copy.upload([1]);
+    await run(original, 28);
+    const histories = await listHistories(copy);
+    expect(histories.map(({ end }) => end.index)).toEqual([original.commit, copy.commit]);
+    expect((await histories[1]?.find({ index }, signal))?.index).toBeUndefined();
+  });
+
   it('keeps the path of a copy in its history, although the original shares its first segments', async () => {
     const original = await replicaWithBackup();
     const copy = original.copy();

@@ -1,6 +1,6 @@
 import type { CommittedLog } from '@smalti/core';
 import type { ArchivedCheckpoint } from '../archive/layout.ts';
-import { checkpointNamesOn, checkpointsOn, type Segment, shortName } from '../archive/log-layout.ts';
+import { checkpointNamesOn, checkpointsOn, endsOf, type Segment, shortName } from '../archive/log-layout.ts';
 import {
   buildClaims,
   byIndex,
@@ -35,6 +35,7 @@ export class OwnHistory {
   readonly #ownNames: ReadonlySet<string>;
   readonly #otherNames: ReadonlySet<string>;
   readonly #undecided: readonly Claim[];
+  readonly #forkNames: ReadonlySet<string>;
 
   /** @param undecided claims that may be of this history, such as those that a successor of this leader has made. */
   private constructor(listing: ClusterListing, adopted: Claim[], foreign: Claim[], undecided: Claim[]) {
@@ -48,6 +49,7 @@ export class OwnHistory {
       (each) => this.has(each) && this.#otherNames.has(shortName(each)),
     );
     this.sharedIndex = shared.at(-1)?.index ?? 0;
+    this.#forkNames = new Set(/* mark: kept-fork */ namesAcrossFork(listing, this.sharedIndex));
   }
 
   /** @param uploaded the checkpoint that the caller is uploading. */
@@ -128,9 +130,13 @@ export class OwnHistory {
     return this.#ownNames.has(shortName(checkpoint));
   }
 
-  /** Returns true if the checkpoint belongs to this history and to no other. */
+  /** Returns true if the checkpoint belongs to this history and to no other, and is not needed to tell them apart. */
   mayDelete(checkpoint: ArchivedCheckpoint): boolean {
-    return this.has(checkpoint) && checkpoint.index > /* mark: shared-index */ this.sharedIndex;
+    return (
+      this.has(checkpoint) &&
+      !this.#forkNames.has(shortName(checkpoint)) &&
+      checkpoint.index > /* mark: shared-index */ this.sharedIndex
+    );
   }
 
   /** The segments that belong to this history and to no other, in ascending order. */
@@ -141,7 +147,7 @@ export class OwnHistory {
       const newest = checkpointsOn(path, checkpoints).at(-1);
       return newest !== undefined && newest.index <= this.sharedIndex;
     });
-    const kept = new Set([...this.#otherNames, ...ambiguous.flat().map(({ id }) => id)]);
+    const kept = new Set([...this.#otherNames, ...this.#forkNames, ...ambiguous.flat().map(({ id }) => id)]);
     return segments.filter(
       ({ id, last }) => this.#ownNames.has(id) && !kept.has(id) && last > this.sharedIndex,
     );
@@ -177,4 +183,19 @@ export class OwnHistory {
         mentions.some(({ index, name }) => index > state.index && this.#ownNames.has(name)),
     );
   }
+}
+
+/**
+ * Returns the name of the first unshared checkpoint on each path from a shared one, and those of the segments up to its outcome. Only that
+ * checkpoint shows who wrote the entries before it. Without it, any of them that remain could fit the other history too.
+ */
+function namesAcrossFork({ paths, checkpoints }: ClusterListing, sharedIndex: number): string[] {
+  return paths.flatMap((path) => {
+    if (endsOf(path).head.first > sharedIndex + 1) return [];
+    const first = checkpointsOn(path, checkpoints).find(({ index }) => index > sharedIndex);
+    if (first === undefined) return [];
+    const name = shortName(first);
+    const outcome = path.findIndex(({ agreed }) => agreed?.name === name);
+    return [name, ...path.slice(0, outcome + 1).map(({ id }) => id)];
+  });
 }

@@ -159,8 +159,15 @@ export function expiredObjects(
     ({ generation, index }) => !gone.has(generation) && index <= uploaded.index,
   );
   const recentStarts = starts.slice(Math.max(0, /* mark: log-start */ lastBefore(starts, since(DAY_MS))));
+  // A drop's log goes on to the segment that names its second checkpoint. Without that name, it could fit the history of a copy too.
+  const keptRanges = drops.map(([before, after]) => {
+    const outcome = /* mark: drop-outcome */ holdings.segments.findLast(
+      ({ agreed }) => agreed?.index === after.index,
+    );
+    return { from: before.index, to: outcome?.last ?? after.index };
+  });
   const segments = holdings.segments.filter(
-    ({ first, last }) => !drops.some(([before, after]) => last > before.index && first <= after.index),
+    ({ first, last }) => !keptRanges.some(({ from, to }) => last > from && first <= to),
   );
   return {
     generations: expired,

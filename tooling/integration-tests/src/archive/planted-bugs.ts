@@ -230,6 +230,16 @@ export const BUGS: readonly Bug[] = [
       marks: { 'second-step': 'undefined' },
       symptom: /before the second step of a correction/,
     },
+    'drop-loses-outcome': {
+      what: 'The log that a drop in size keeps names no checkpoint of its own history',
+      marks: { 'drop-outcome': 'undefined' },
+      symptom: /if a drop in size keeps them/,
+    },
+    'fork-evidence-deleted': {
+      what: 'A failed deletion leaves a path from a shared checkpoint that fits both histories',
+      marks: { 'kept-fork': '[]' },
+      symptom: /if the store refuses to delete them/,
+    },
     'common-past-proves-lineage': {
       what: 'A record that shares only the common past with two histories joins the wrong one',
       marks: { 'common-end': '0' },

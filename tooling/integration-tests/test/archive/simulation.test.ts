@@ -23,7 +23,7 @@ describe('ten days of backups, with store faults, leader changes, wrong clocks a
     ...(THOROUGH
       ? [
           9, 46, 78, 92, 102, 120, 122, 140, 168, 34245516, 34245552, 34245592, 141605184, 211516882,
-          446017032, 446017045, 517146418, 699840776, 699840844, 822510459,
+          281845740, 446017032, 446017045, 517146418, 699840776, 699840844, 822510459,
         ]
       : []),
   ])('offer only true states, and keep what retention promises: seed %i', async (seed) => {
