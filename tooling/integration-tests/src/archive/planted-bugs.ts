@@ -133,7 +133,7 @@ export const BUGS: readonly Bug[] = [
     },
     'foreign-names-ignored': {
       what: 'A leader forgets the histories that its predecessors have recognized as foreign',
-      seed: 14,
+      seed: 46,
       marks: { 'recorded-as-foreign': '[]' },
     },
     'every-history-adopted': {
@@ -292,7 +292,7 @@ export const BUGS: readonly Bug[] = [
     },
     'no-last-flush': {
       what: 'A leader that loses its quorum does not upload its last entries',
-      seed: 20,
+      seed: 21,
       marks: { 'last-flush': 'null' },
       symptom: /the last committed entry is not archived/,
     },
