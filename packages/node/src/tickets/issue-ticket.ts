@@ -74,7 +74,7 @@ export async function issueTicket(options: IssueTicketOptions): Promise<string> 
   );
 }
 
-/** @throws SmaltiError `BAD_OPTION` if an option is missing, unknown or invalid. if the ticket would be too long. */
+/** @throws SmaltiError `BAD_OPTION` if the ticket would be too long. */
 export async function signTicket(
   { key, algorithms: [alg], id }: TicketKey,
   { subject, issuer, expiresAt, grants }: TicketClaims,
