@@ -1,15 +1,13 @@
-/** Checks that the hand-written pages stay short, and that the manual leaves its exact limits to the reference. */
+/** Checks that the README and the manual stay short, and that the manual leaves its exact limits to the reference. */
 import { withoutCode } from './links.ts';
 import type { SourceFile, Violation } from './repository.ts';
 
 const MAX_README_WORDS = 1_000;
-const MAX_MANUAL_WORDS = 26_000;
-const MAX_DOCS_WORDS = 50_000;
+const MAX_MANUAL_WORDS = 22_000;
 const MAX_QUALIFIERS_PER_1000_WORDS = 3;
 
-/** The manual is every page in `docs` but the index, the two references and the internals. So a new folder counts too. */
-const MANUAL_PAGE = /^docs\/(?!README\.md$|api\/|reference\/|internals\/)/;
-const HAND_WRITTEN_USER_PAGE = /^docs\/(?!api\/|internals\/)/;
+/** The manual is `start`, `guides`, `operating` and `toolkit`. The pattern lists the other pages, so that a new folder counts too. */
+const MANUAL_PAGE = /^docs\/(?!README\.md$|upgrading\.md$|api\/|reference\/|internals\/)/;
 const QUALIFIER = /\b(?:unless|except|only\s+if|otherwise|at\s+most|at\s+least|up\s+to)\b/gi;
 
 const GENERATED_SECTION = /<!-- generated: ([a-z-]+) -->[\s\S]*?<!-- end of \1 -->/g;
@@ -41,12 +39,6 @@ export function checkManualSize(documents: readonly SourceFile[]): Violation[] {
     ['docs', 'words in the manual', words, MAX_MANUAL_WORDS],
     [
       'docs',
-      'hand-written words outside the internals',
-      total(HAND_WRITTEN_USER_PAGE, countWords),
-      MAX_DOCS_WORDS,
-    ],
-    [
-      'docs',
       'qualifiers, such as "unless" and "at most", in the manual',
       total(MANUAL_PAGE, countQualifiers),
       maxQualifiers,
@@ -56,6 +48,6 @@ export function checkManualSize(documents: readonly SourceFile[]): Violation[] {
     .filter(([, , found, limit]) => found > limit)
     .map(([path, what, found, limit]) => ({
       path,
-      message: `has ${found} ${what}, and the limit is ${limit}; remove repetition, and move the rules of a method to its doc comment`,
+      message: `has ${found} ${what}, and the limit is ${limit}; remove repetition, and move rare limits to docs/reference and the rules of a method to its doc comment`,
     }));
 }

@@ -15,28 +15,19 @@ describe('the size of the manual', () => {
   it('limits the README, and all guides together, but not the reference or the internals', () => {
     const full = {
       'README.md': words(1_000),
-      'docs/start/a.md': words(13_000),
-      'docs/toolkit/b.md': words(13_000),
-      'docs/reference/c.md': words(1),
+      'docs/start/a.md': words(5_500),
+      'docs/guides/a.md': words(5_500),
+      'docs/operating/a.md': words(5_500),
+      'docs/toolkit/b.md': words(5_500),
+      'docs/reference/c.md': words(50_000),
+      'docs/upgrading.md': words(1),
+      'docs/api/e.md': 'unless '.repeat(100),
       'docs/internals/d.md': words(1),
     };
     expect(check(full)).toEqual([]);
     expect(check({ ...full, 'README.md': words(1_001), 'docs/loose.md': words(1) })).toEqual([
       expect.stringContaining('has 1001 words'),
-      expect.stringContaining('has 26001 words'),
-    ]);
-  });
-
-  it('limits all pages together, with their tables, but not the internals or the API reference', () => {
-    const full = {
-      'docs/guides/a.md': words(20_000),
-      'docs/reference/b.md': words(30_000),
-      'docs/internals/c.md': words(1),
-      'docs/api/d.md': 'unless '.repeat(10_000),
-    };
-    expect(check(full)).toEqual([]);
-    expect(check({ ...full, 'docs/README.md': '| word |' })).toEqual([
-      expect.stringContaining('has 50001 hand-written words'),
+      expect.stringContaining('has 22001 words'),
     ]);
   });
 
