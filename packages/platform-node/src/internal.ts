@@ -1,2 +1,3 @@
 // These exports exist for Smalti's own packages, and may change in any release.
 export { type Heap, processHeap } from './heap.ts';
+export { measureVolume } from './volume-space.ts';

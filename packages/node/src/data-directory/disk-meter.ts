@@ -1,6 +1,7 @@
-import { lstat, readdir, statfs } from 'node:fs/promises';
+import { lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock, Timer } from '@smalti/core';
+import { measureVolume } from '@smalti/platform-node/internal';
 import type { DiskUse } from '../view/view.ts';
 
 const MEASURE_EVERY_MS = 10_000;
@@ -32,8 +33,8 @@ export class DiskMeter {
 }
 
 async function measureDiskUse(directory: string): Promise<DiskUse> {
-  const { bsize, bavail, blocks } = await statfs(directory);
-  return { used: await bytesIn(directory), free: bavail * bsize, total: blocks * bsize };
+  const space = await measureVolume(directory);
+  return { used: await bytesIn(directory), ...space };
 }
 
 /** Examines one file at a time, which leaves the thread pool to the log. A file that is deleted meanwhile counts as empty. */

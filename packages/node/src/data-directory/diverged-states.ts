@@ -1,8 +1,9 @@
-import { type FileHandle, open, readdir, rename, rm, statfs } from 'node:fs/promises';
+import { type FileHandle, open, readdir, rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { chunkSourceOf, writeBackup } from '@smalti/backup';
 import { type ChunkName, type Manifest, SmaltiError, type SnapshotStore, type Timer } from '@smalti/core';
 import { syncFolder } from '@smalti/platform-node';
+import { measureVolume } from '@smalti/platform-node/internal';
 import type { DivergedStateSaver, Platform } from '@smalti/raft';
 import { makeDirectory } from './create.ts';
 import { DIVERGED_FILE_PATTERN, NODE_FOLDERS } from './layout.ts';
@@ -109,9 +110,9 @@ export class DivergedStates implements DivergedStateSaver {
     const file = await open(path, 'w', 0o600);
     try {
       await syncFolder(folder);
-      const { bavail, bsize } = await statfs(folder);
+      const { free } = await measureVolume(folder);
       const neededBytes = manifest.bytes + MIN_FREE_BYTES;
-      if (bavail * bsize < neededBytes)
+      if (free < neededBytes)
         throw new Error(`${resolve(folder)} needs ${Math.ceil(neededBytes / 2 ** 20)} MiB of free space`);
       await this.#copyCheckpoint(manifest, file, signal);
       return true;

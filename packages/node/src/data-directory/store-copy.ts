@@ -1,9 +1,10 @@
 import { constants, mkdtempSync, rmSync, type Stats } from 'node:fs';
-import { chmod, copyFile, mkdir, readdir, realpath, rm, stat, statfs } from 'node:fs/promises';
+import { chmod, copyFile, mkdir, readdir, realpath, rm, stat } from 'node:fs/promises';
 import { constants as osConstants, tmpdir } from 'node:os';
 import { basename, join, relative, resolve, sep } from 'node:path';
 import { SmaltiError } from '@smalti/core';
 import { LOCK_FILE_PREFIX } from '@smalti/platform-node';
+import { measureVolume } from '@smalti/platform-node/internal';
 
 /** The space that a copy leaves free, because a node may be writing to the same disk. */
 const MIN_FREE_BYTES = 64 * 1024 * 1024;
@@ -96,11 +97,11 @@ export class StoreCopy {
       );
     const files = entries.filter(({ stats }) => stats.isFile());
     const needed = files.reduce((sum, { stats }) => sum + stats.size, 0);
-    const { bavail, bsize } = await statfs(tmpdir());
+    const { free } = await measureVolume(tmpdir());
     // A small copy needs less of a reserve, so that it works in a small temporary folder.
-    if (needed + Math.min(needed, MIN_FREE_BYTES) <= bavail * bsize) return;
+    if (needed + Math.min(needed, MIN_FREE_BYTES) <= free) return;
     const largest = files.reduce((a, b) => (b.stats.size > a.stats.size ? b : a));
-    const sizes = `${Math.floor((bavail * bsize) / MIB)} MiB free for ${Math.ceil(needed / MIB)} MiB of files (the largest is ${largest.path})`;
+    const sizes = `${Math.floor(free / MIB)} MiB free for ${Math.ceil(needed / MIB)} MiB of files (the largest is ${largest.path})`;
     throw new CopyFailed(
       'STORAGE_FULL',
       `${explainCopy(directory)}, which has only ${sizes}; ${TEMP_FOLDER_ADVICE}`,

@@ -37,10 +37,11 @@ export class Tmpfs implements Disposable {
 
   /** Uses up all free space. Already allocated space remains writable. */
   fill(): void {
-    const { blocks, bfree, bsize } = statfsSync(this.path);
+    const { blocks, bfree, frsize, bsize } = statfsSync(this.path);
+    const blockBytes = frsize || bsize;
     // Shrink the file system to its used size, so that the filler file needs almost no memory.
-    this.#resize((blocks - bfree) * bsize + FILLER_CHUNK.length);
-    for (const piece of [FILLER_CHUNK, FILLER_CHUNK.subarray(0, bsize)]) {
+    this.#resize((blocks - bfree) * blockBytes + FILLER_CHUNK.length);
+    for (const piece of [FILLER_CHUNK, FILLER_CHUNK.subarray(0, blockBytes)]) {
       for (;;) {
         try {
           writeFileSync(join(this.path, FILLER_FILE), piece, { flag: 'a' });
