@@ -232,8 +232,8 @@ class DirectoryArchive implements CheckpointArchive {
 }
 
 /**
- * Runs one task at a time. A call to a hung network mount cannot be aborted, and blocks one of the four libuv threads, which the node's
- * own disk also needs. So the next task starts only when the previous one has really returned.
+ * Runs one task at a time. A call to a hung network mount cannot be aborted, and blocks one of the four libuv threads, which the
+ * application also needs. So the next task starts only when the previous one has really returned.
  */
 class SerialQueue {
   readonly #waiting = new Set<() => void>();

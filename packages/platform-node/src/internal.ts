@@ -1,3 +1,4 @@
 // These exports exist for Smalti's own packages, and may change in any release.
 export { type Heap, processHeap } from './heap.ts';
+export { examinePath } from './threads/thread-claim.ts';
 export { measureVolume } from './volume-space.ts';

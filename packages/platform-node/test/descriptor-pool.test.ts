@@ -5,6 +5,7 @@ import type { DiskCallback } from '@smalti/core';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { DescriptorPool } from '../src/disk/descriptor-pool.ts';
 import { NodeFile } from '../src/disk/node-file.ts';
+import { ThreadClaim } from '../src/threads/thread-claim.ts';
 
 vi.mock('node:fs', { spy: true });
 
@@ -26,7 +27,14 @@ const readNow = async (file: NodeFile) => file.readNow(0, 1)[0];
 function createFile(): NodeFile {
   const location = join(folder, String(files.length));
   fs.writeFileSync(location, Uint8Array.of(files.length));
-  const file = new NodeFile(String(files.length), location, fs.openSync(location, 'r+'), 'pool', pool);
+  const file = new NodeFile(
+    String(files.length),
+    location,
+    fs.openSync(location, 'r+'),
+    'pool',
+    pool,
+    new ThreadClaim(folder, false),
+  );
   files.push(file);
   return file;
 }

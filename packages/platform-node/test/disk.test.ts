@@ -29,6 +29,12 @@ async function errorCode(work: Promise<unknown>): Promise<string> {
 let folder: string;
 let disk: Disk;
 
+/** Closes the file, because an open one would keep its disk's thread from later tests. */
+async function createEmpty(path: string): Promise<void> {
+  const file = await awaitCallback<DiskFile>((done) => disk.open(path, 'create', done));
+  await awaitCallback((done) => file.close(done));
+}
+
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'smalti-disk-'));
   disk = await openDisk(folder);
@@ -82,50 +88,56 @@ describe('openDisk', () => {
   });
 });
 
-describe.each(['pool', 'inline'] as const)('a file, synced %s', (sync) => {
-  let file: DiskFile;
+describe.each([{}, { sync: 'pool' }, { sync: 'inline' }] as const)(
+  'a file with the options %j',
+  (options) => {
+    let file: DiskFile;
 
-  beforeEach(async () => {
-    disk = await openDisk(folder, { sync });
-    file = await awaitCallback((done) => disk.open('log', 'create', done));
-  });
+    beforeEach(async () => {
+      disk = await openDisk(folder, options);
+      file = await awaitCallback((done) => disk.open('log', 'create', done));
+    });
+    afterEach(() => new Promise((closed) => file.close(closed)));
 
-  it('reads what was written, with short reads only at the end of the file', async () => {
-    await awaitCallback((done) => file.writeAt(3, new Uint8Array([1, 2, 3]), done));
-    await awaitCallback((done) => file.writeAndSync(6, new Uint8Array([4]), done));
-    await awaitCallback((done) => file.sync(done));
-    expect([...(await awaitCallback<Uint8Array>((done) => file.readAt(2, 100, done)))]).toEqual([
-      0, 1, 2, 3, 4,
-    ]);
-    expect(await awaitCallback((done) => file.size(done))).toBe(7);
-  });
+    it('reads what was written, with short reads only at the end of the file', async () => {
+      await awaitCallback((done) => file.writeAt(3, new Uint8Array([1, 2, 3]), done));
+      await awaitCallback((done) => file.writeAndSync(6, new Uint8Array([4]), done));
+      await awaitCallback((done) => file.sync(done));
+      expect([...(await awaitCallback<Uint8Array>((done) => file.readAt(2, 100, done)))]).toEqual([
+        0, 1, 2, 3, 4,
+      ]);
+      expect(await awaitCallback((done) => file.size(done))).toBe(7);
+    });
 
-  it('allocates zeroed blocks, and keeps existing data', async () => {
-    await awaitCallback((done) => file.writeAt(0, new Uint8Array([9]), done));
-    await awaitCallback((done) => file.allocate(3 * 1024 * 1024 + 5, done));
-    expect(await awaitCallback((done) => file.size(done))).toBe(3 * 1024 * 1024 + 5);
-    await awaitCallback((done) => file.allocate(10, done));
-    const bytes = await awaitCallback<Uint8Array>((done) => file.readAt(0, 4 * 1024 * 1024, done));
-    expect(bytes.length).toBe(3 * 1024 * 1024 + 5);
-    expect(bytes[0]).toBe(9);
-    expect(bytes.subarray(1).every((byte) => byte === 0)).toBe(true);
-    await awaitCallback((done) => file.truncate(1, done));
-    expect(await awaitCallback((done) => file.size(done))).toBe(1);
-  });
+    it('allocates zeroed blocks, and keeps existing data', async () => {
+      await awaitCallback((done) => file.writeAt(0, new Uint8Array([9]), done));
+      await awaitCallback((done) => file.allocate(3 * 1024 * 1024 + 5, done));
+      expect(await awaitCallback((done) => file.size(done))).toBe(3 * 1024 * 1024 + 5);
+      await awaitCallback((done) => file.allocate(10, done));
+      const bytes = await awaitCallback<Uint8Array>((done) => file.readAt(0, 4 * 1024 * 1024, done));
+      expect(bytes.length).toBe(3 * 1024 * 1024 + 5);
+      expect(bytes[0]).toBe(9);
+      expect(bytes.subarray(1).every((byte) => byte === 0)).toBe(true);
+      await awaitCallback((done) => file.truncate(1, done));
+      expect(await awaitCallback((done) => file.size(done))).toBe(1);
+    });
 
-  it('closes after the calls in flight, and refuses later ones', async () => {
-    const written = awaitCallback((done) => file.writeAndSync(0, new Uint8Array(100_000).fill(5), done));
-    const closed = awaitCallback((done) => file.close(done));
-    expect(await errorCode(awaitCallback((done) => file.writeAt(0, new Uint8Array(1), done)))).toBe('closed');
-    await Promise.all([written, closed]);
-    expect(await errorCode(awaitCallback((done) => file.close(done)))).toBe('closed');
-  });
-});
+    it('closes after the calls in flight, and refuses later ones', async () => {
+      const written = awaitCallback((done) => file.writeAndSync(0, new Uint8Array(100_000).fill(5), done));
+      const closed = awaitCallback((done) => file.close(done));
+      expect(await errorCode(awaitCallback((done) => file.writeAt(0, new Uint8Array(1), done)))).toBe(
+        'closed',
+      );
+      await Promise.all([written, closed]);
+      expect(await errorCode(awaitCallback((done) => file.close(done)))).toBe('closed');
+    });
+  },
+);
 
 describe('a disk', () => {
   it('reports a specific error code for each failure', async () => {
     expect(await errorCode(awaitCallback((done) => disk.open('none', 'existing', done)))).toBe('missing');
-    await awaitCallback((done) => disk.open('there', 'create', done));
+    await createEmpty('there');
     expect(await errorCode(awaitCallback((done) => disk.open('there', 'create', done)))).toBe('exists');
     expect(await errorCode(awaitCallback((done) => disk.open('there/below', 'create', done)))).toBe('denied');
     await awaitCallback((done) => disk.makeDirectory('folder', done));
@@ -136,7 +148,7 @@ describe('a disk', () => {
 
   it('renames, unlinks, lists in order and syncs folders', async () => {
     await awaitCallback((done) => disk.makeDirectory('b', done));
-    await awaitCallback((done) => disk.open('b/x', 'create', done));
+    await createEmpty('b/x');
     await awaitCallback((done) => disk.rename('b/x', 'a', done));
     await awaitCallback((done) => disk.syncDirectory('b', done));
     await awaitCallback((done) => disk.syncDirectory('', done));

@@ -8,7 +8,7 @@ import { openDisk } from '../src/index.ts';
 
 /**
  * The next call of each function in `refusals` fails with the error code stored there. As in Deno, the mocked functions report success
- * with undefined instead of null.
+ * with undefined instead of null. Mocks reach only the pool: disk-thread.test.ts has the same faults on a thread.
  */
 const refusals = vi.hoisted(() => new Map<string, string>());
 
@@ -48,7 +48,7 @@ function call<T = void>(submit: (done: DiskCallback<T>) => void): Promise<T> {
 }
 
 it.each(['EPERM', 'EBUSY', 'EACCES'])('retries calls that fail once with %s', async (code) => {
-  const disk = await openDisk(folder);
+  const disk = await openDisk(folder, { sync: 'pool' });
   for (const name of ['open', 'rename', 'unlink']) refusals.set(name, code);
   const file = await call<DiskFile>((done) => disk.open('a', 'create', done));
   await call((done) => file.close(done));
@@ -74,7 +74,7 @@ it.each([
 });
 
 it('works where callbacks report success with undefined', async () => {
-  const disk = await openDisk(folder);
+  const disk = await openDisk(folder, { sync: 'pool' });
   const file = await call<DiskFile>((done) => disk.open('a', 'create', done));
   await call((done) => file.allocate(16, done));
   for (let at = 0; at < 8; at++) await call((done) => file.writeAndSync(at, Uint8Array.of(at), done));

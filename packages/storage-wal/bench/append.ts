@@ -22,6 +22,7 @@ import { openWal } from '@smalti/storage-wal';
 
 const SECONDS = 1;
 /** The modes alternate in rounds, so that other load on the machine affects both equally. */
+const MODES = ['thread', 'pool', 'inline'] as const;
 const ROUNDS = 8;
 const PAYLOAD = new Uint8Array(128).fill(7);
 const platform = nodePlatform();
@@ -33,9 +34,13 @@ function told<T>(submit: (done: StoreCallback<T>) => void): Promise<T> {
   });
 }
 
-async function measure(sync: 'pool' | 'inline', batch: number, groups: number): Promise<number> {
+async function measure(sync: (typeof MODES)[number], batch: number, groups: number): Promise<number> {
   const folder = mkdtempSync(join(process.argv[2] ?? tmpdir(), 'smalti-bench-'));
-  const store = await openWal({ ...platform, disk: await openDisk(folder, { sync }), node: toPeerId('n1') });
+  const store = await openWal({
+    ...platform,
+    disk: await openDisk(folder, sync === 'thread' ? {} : { sync }),
+    node: toPeerId('n1'),
+  });
   const logs: GroupLog[] = [];
   for (let i = 0; i < groups; i++) {
     const group = toGroupId(i.toString(16).padStart(64, '0'));
@@ -65,9 +70,9 @@ for (const [batch, groups] of [
   [256, 1],
   [1, 64],
 ] as const) {
-  const rates = { pool: [] as number[], inline: [] as number[] };
+  const rates = { thread: [] as number[], pool: [] as number[], inline: [] as number[] };
   for (let round = 0; round < ROUNDS; round++) {
-    const order = round % 2 === 0 ? (['pool', 'inline'] as const) : (['inline', 'pool'] as const);
+    const order = round % 2 === 0 ? MODES : MODES.toReversed();
     for (const sync of order) rates[sync].push(await measure(sync, batch, groups));
   }
   for (const [sync, all] of Object.entries(rates)) {

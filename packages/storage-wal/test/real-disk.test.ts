@@ -14,8 +14,8 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-async function open(sync: 'pool' | 'inline'): Promise<LogStore> {
-  const disk = await openDisk(folder, { sync });
+async function open(sync: 'thread' | 'pool' | 'inline'): Promise<LogStore> {
+  const disk = await openDisk(folder, sync === 'thread' ? {} : { sync });
   return openWal({ ...nodePlatform(), disk, node: NODE, options: { segmentBytes: 64 * 1024 } });
 }
 
@@ -25,7 +25,7 @@ function awaitCallback<T>(submit: (done: StoreCallback<T>) => void): Promise<T> 
   });
 }
 
-it.each(['pool', 'inline'] as const)('keeps a log on a real disk, synced %s', async (sync) => {
+it.each(['thread', 'pool', 'inline'] as const)('keeps a log on a real disk, synced %s', async (sync) => {
   let store = await open(sync);
   let log = await awaitCallback<GroupLog>((done) => store.openGroup(GROUP, done));
   const writes: Promise<void>[] = [];

@@ -17,7 +17,7 @@ const resolveBySystem: Resolve = (host, options) => promises.lookup(host, { ...o
 /**
  * Resolves the names of peers so that a slow name server delays only the first connection.
  *
- * A lookup cannot be cancelled, and occupies a thread of the pool that the disk also uses. So each name has at most one lookup in
+ * A lookup cannot be cancelled, and occupies a thread of the pool that the application also uses. So each name has at most one lookup in
  * flight, and its answer is kept even if the dial that asked has timed out. Every dial resolves the name again, because the peer may have moved.
  */
 export class HostResolver {

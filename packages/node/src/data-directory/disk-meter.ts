@@ -1,7 +1,6 @@
-import { lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock, Timer } from '@smalti/core';
-import { measureVolume } from '@smalti/platform-node/internal';
+import { examinePath, measureVolume } from '@smalti/platform-node/internal';
 import type { DiskUse } from '../view/view.ts';
 
 const MEASURE_EVERY_MS = 10_000;
@@ -37,13 +36,13 @@ async function measureDiskUse(directory: string): Promise<DiskUse> {
   return { used: await bytesIn(directory), ...space };
 }
 
-/** Examines one file at a time, which leaves the thread pool to the log. A file that is deleted meanwhile counts as empty. */
+/** Examines one file at a time, so that few calls share the log's thread. A file that is deleted meanwhile counts as empty. */
 async function bytesIn(directory: string): Promise<number> {
   let bytes = 0;
-  for (const name of await readdir(directory).catch(() => [])) {
+  for (const name of await examinePath('readdir', directory).catch(() => [])) {
     const path = join(directory, name);
-    const found = await lstat(path).catch(() => null);
-    bytes += found?.isDirectory() ? await bytesIn(path) : (found?.size ?? 0);
+    const found = await examinePath('lstat', path).catch(() => null);
+    bytes += found?.isDirectory ? await bytesIn(path) : Number(found?.size ?? 0);
   }
   return bytes;
 }

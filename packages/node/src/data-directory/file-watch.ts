@@ -1,6 +1,7 @@
-import { type FileHandle, open, readdir, stat } from 'node:fs/promises';
+import { type FileHandle, open } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import type { Clock, Logger, Timer } from '@smalti/core';
+import { examinePath } from '@smalti/platform-node/internal';
 
 const CHECK_EVERY_MS = 1_000;
 
@@ -51,7 +52,7 @@ export class FileWatch {
   constructor(ports: WatchPorts) {
     this.#clock = ports.clock;
     this.#logger = ports.logger;
-    this.#stat = ports.stat ?? ((path) => stat(path, { bigint: true }));
+    this.#stat = ports.stat ?? ((path) => examinePath('stat', path));
   }
 
   /** True from `start` until `close`. */
@@ -90,7 +91,7 @@ export class FileWatch {
     else this.#waiters.push(work);
   }
 
-  /** Examines one file at a time, so that a hanging disk takes only one thread of the pool. Never rejects. */
+  /** Examines one file at a time, so that a hanging disk takes only one thread. Never rejects. */
   async check(): Promise<void> {
     const listings = new Map<string, ReadonlySet<string>>();
     const newest = [...this.#files.values()].findLast((file) => file.comparesInode === 'while-newest');
@@ -98,7 +99,7 @@ export class FileWatch {
       const folder = dirname(path);
       const needsStat = file.comparesInode === true || file === newest || !file.isInodeFinal || file.isLost;
       if (!needsStat && !listings.has(folder))
-        listings.set(folder, new Set(await readdir(folder).catch(() => [])));
+        listings.set(folder, new Set(await examinePath('readdir', folder).catch(() => [])));
       if (needsStat || !listings.get(folder)?.has(basename(path))) await this.#checkFile(path, file);
       await this.#holdOpen(path, file);
     }

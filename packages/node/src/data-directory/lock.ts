@@ -30,7 +30,7 @@ export async function lockDirectory(directory: string, name: string, user: strin
  */
 export async function listDirectory(directory: string, setting = '--data'): Promise<readonly string[]> {
   if ((await lstat(directory).catch(() => null)) === null) return [];
-  const disk = await openDisk(directory, { create: false });
+  const disk = await openDisk(directory, { create: false, sync: 'pool' });
   return await new Promise((resolve, reject) => {
     disk.list('', (error, names) => {
       if (error === null) return resolve(names);

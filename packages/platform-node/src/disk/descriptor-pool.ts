@@ -114,7 +114,7 @@ export class DescriptorPool {
   }
 }
 
-function closeQuietly(descriptor: number): void {
+export function closeQuietly(descriptor: number): void {
   try {
     fs.closeSync(descriptor);
   } catch {

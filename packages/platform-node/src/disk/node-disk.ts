@@ -1,4 +1,3 @@
-import * as fs from 'node:fs';
 import { access, mkdir, open } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import {
@@ -11,6 +10,7 @@ import {
   type OpenMode,
   SmaltiError,
 } from '@smalti/core';
+import { ThreadClaim } from '../threads/thread-claim.ts';
 import { DescriptorPool } from './descriptor-pool.ts';
 import { isLockFile, lockDirectory } from './directory-lock.ts';
 import { toDiskError, toSyncError } from './disk-errors.ts';
@@ -23,12 +23,12 @@ import { retryTemporaryErrors, type SystemCall } from './retry.ts';
 /** The options of {@link openDisk}. */
 export interface NodeDiskOptions {
   /**
-   * Where `writeAndSync` waits for the device.
+   * Where calls wait for the device. By default, a writable disk has [a thread of its own](docs/reference/opening.md#disk-threads), so a
+   * stalled device does not block the event loop, and a full thread pool does not delay the disk.
    *
-   * - `pool` (default): in the libuv thread pool. The event loop keeps running if the device stalls, so watchdog timers fire and
-   * a leader with a bad disk steps down.
-   * - `inline`: on the main thread. On a fast device a sync takes about half the time (measured: 0.11 ms instead of 0.19 ms), but
-   * a slow device blocks the whole process, including heartbeats.
+   * - `pool`: in the libuv thread pool, behind the application's own jobs. This saves the thread's memory, and is the default with `readOnly`.
+   * - `inline`: `writeAndSync` waits on the main thread, and other calls in the pool. On a fast device a sync takes about half the time
+   * (measured: 0.11 ms instead of 0.19 ms), but a slow device blocks the whole process, including heartbeats.
    */
   readonly sync?: SyncMode;
   /** Creates the directory and its parents if needed. The default is true, or false with `readOnly`. */
@@ -51,7 +51,7 @@ export interface NodeDiskOptions {
  */
 export async function openDisk(directory: string, options: NodeDiskOptions = {}): Promise<Disk> {
   const location = resolve(directory);
-  const { sync = 'pool', readOnly = false, create = readOnly === false, wasRead = () => {} } = options;
+  const { sync, readOnly = false, create = readOnly === false, wasRead = () => {} } = options;
   try {
     if (create) await makeFolder(location);
     else await access(location);
@@ -59,7 +59,7 @@ export async function openDisk(directory: string, options: NodeDiskOptions = {})
     throw unusableError(location, toDiskError(error as Error, location));
   }
   if (readOnly === false) return new NodeDisk(location, sync, 'r+');
-  const disk = new NodeDisk(location, sync, 'r');
+  const disk = new NodeDisk(location, sync ?? 'pool', 'r');
   if (readOnly === 'shared') disk.lock = lockNothing;
   return new OverlayDisk(disk, wasRead);
 }
@@ -73,23 +73,27 @@ const LOST_AND_FOUND = 'lost+found';
 
 class NodeDisk implements Disk {
   readonly location: string;
-  readonly #syncMode: SyncMode;
+  readonly #syncMode: SyncMode | undefined;
+  readonly #claim: ThreadClaim;
   /** The flag with which existing files are opened. */
   readonly #openFlag: 'r' | 'r+';
   readonly #pool = new DescriptorPool();
 
-  constructor(location: string, mode: SyncMode, existing: 'r' | 'r+') {
+  constructor(location: string, mode: SyncMode | undefined, existing: 'r' | 'r+') {
     this.location = location;
     this.#syncMode = mode;
+    this.#claim = new ThreadClaim(location, mode === undefined);
     this.#openFlag = existing;
   }
 
   open(path: string, mode: OpenMode, done: DiskCallback<DiskFile>): void {
     const at = this.#resolvePath(path);
     retryTemporaryErrors<number>(
-      (opened) => fs.open(at, mode === 'create' ? 'wx+' : this.#openFlag, PRIVATE_FILE, opened),
+      (opened) =>
+        this.#claim.call('open', [at, mode === 'create' ? 'wx+' : this.#openFlag, PRIVATE_FILE], opened),
       (error, descriptor) => {
-        if (error === null) done(null, new NodeFile(path, at, descriptor, this.#syncMode, this.#pool));
+        if (error === null)
+          done(null, new NodeFile(path, at, descriptor, this.#syncMode, this.#pool, this.#claim));
         else done(toDiskError(error, path), undefined as unknown as DiskFile);
       },
     );
@@ -97,13 +101,13 @@ class NodeDisk implements Disk {
 
   makeDirectory(path: string, done: DiskCallback): void {
     const at = this.#resolvePath(path);
-    runWithRetry(path, (made) => fs.mkdir(at, PRIVATE_FOLDER, made), done);
+    runWithRetry(path, (made) => this.#claim.call('mkdir', [at, PRIVATE_FOLDER], made), done);
   }
 
   list(path: string, done: DiskCallback<readonly string[]>): void {
     const at = this.#resolvePath(path);
     retryTemporaryErrors<string[]>(
-      (read) => fs.readdir(at, read),
+      (read) => this.#claim.call('readdir', [at], read),
       (error, names) => {
         if (error === null)
           done(null, names.filter((name) => !isLockFile(name) && name !== LOST_AND_FOUND).sort());
@@ -114,27 +118,27 @@ class NodeDisk implements Disk {
 
   rename(from: string, to: string, done: DiskCallback): void {
     const [at, toBe] = [this.#resolvePath(from), this.#resolvePath(to)];
-    runWithRetry(from, (renamed) => fs.rename(at, toBe, renamed), done);
+    runWithRetry(from, (renamed) => this.#claim.call('rename', [at, toBe], renamed), done);
   }
 
   unlink(path: string, done: DiskCallback): void {
     const at = this.#resolvePath(path);
-    runWithRetry(path, (removed) => fs.unlink(at, removed), done);
+    runWithRetry(path, (removed) => this.#claim.call('unlink', [at], removed), done);
   }
 
   syncDirectory(path: string, done: DiskCallback): void {
     const at = this.#resolvePath(path);
     retryTemporaryErrors<number>(
-      (opened) => fs.open(at, 'r', opened),
+      (opened) => this.#claim.call('open', [at, 'r', PRIVATE_FILE], opened),
       (openError, descriptor) => {
         if (openError !== null) {
           done(toDiskError(openError, path));
           return;
         }
-        fs.fsync(descriptor, (syncError) => {
+        this.#claim.call('fsync', [descriptor], (syncError) => {
           // Windows cannot sync a directory, and NTFS journals directory entries itself.
           const error = process.platform === 'win32' ? null : syncError;
-          fs.close(descriptor, () => done(error ? toSyncError(error, path) : null));
+          this.#claim.call('close', [descriptor], () => done(error ? toSyncError(error, path) : null));
         });
       },
     );

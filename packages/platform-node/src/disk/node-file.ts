@@ -1,18 +1,22 @@
 import * as fs from 'node:fs';
+import { isMainThread } from 'node:worker_threads';
 import { type DiskCallback, DiskError, type DiskFile, invariant } from '@smalti/core';
-import type { DescriptorPool, ParkedFile } from './descriptor-pool.ts';
-import { isResourceError, toDiskError, toSyncError } from './disk-errors.ts';
+import type { DiskThread } from '../threads/disk-thread.ts';
+import type { Done } from '../threads/system-calls.ts';
+import type { ThreadClaim } from '../threads/thread-claim.ts';
+import { closeQuietly, type DescriptorPool, type ParkedFile } from './descriptor-pool.ts';
+import { isResourceError, mayBeBusy, toDiskError, toSyncError } from './disk-errors.ts';
 import { retryTemporaryErrors } from './retry.ts';
 import { SyncedWriter } from './synced-writer.ts';
 
 /** How `writeAndSync` waits for the device: see `NodeDiskOptions.sync`. */
 export type SyncMode = 'pool' | 'inline';
 
-const ZEROS = new Uint8Array(1024 * 1024);
+const NO_BYTES = new Uint8Array(0);
 /** A large allocation writes this many zeros in one call, because each call waits for a turn of the event loop. */
 const MAX_ZEROS_BYTES = 16 * 1024 * 1024;
 
-/** An open file. Calls run in the libuv thread pool, except for inline syncs and `readNow`. */
+/** An open file. Calls run on the disk's thread or in the libuv thread pool, except for inline syncs and `readNow`. */
 export class NodeFile implements DiskFile {
   readonly path: string;
   readonly #location: string;
@@ -20,7 +24,13 @@ export class NodeFile implements DiskFile {
   readonly #descriptor: number;
   readonly #pool: DescriptorPool;
   #parked: ParkedFile | null = null;
-  readonly #syncMode: SyncMode;
+  readonly #syncMode: SyncMode | undefined;
+  readonly #claim: ThreadClaim;
+  /**
+   * True if only the thread that opened a descriptor may close it. Inside a `Worker`, Node.js records the descriptors that each thread opens,
+   * and closes the remaining numbers when that thread ends. By then they could belong to the application.
+   */
+  readonly #mustOpenerClose: boolean;
   #inFlight = 0;
   /** Parks or closes the file once no call is in flight. */
   #whenIdle: (() => void) | null = null;
@@ -32,12 +42,22 @@ export class NodeFile implements DiskFile {
   #syncedChangeCount = -1;
   readonly #syncedWriter: SyncedWriter;
 
-  constructor(path: string, location: string, descriptor: number, mode: SyncMode, pool: DescriptorPool) {
+  constructor(
+    path: string,
+    location: string,
+    descriptor: number,
+    mode: SyncMode | undefined,
+    pool: DescriptorPool,
+    claim: ThreadClaim,
+  ) {
     this.path = path;
     this.#location = location;
     this.#descriptor = descriptor;
     this.#pool = pool;
     this.#syncMode = mode;
+    this.#claim = claim;
+    claim.hold();
+    this.#mustOpenerClose = !isMainThread && claim.thread !== null;
     this.#syncedWriter = new SyncedWriter(descriptor);
   }
 
@@ -60,27 +80,30 @@ export class NodeFile implements DiskFile {
     };
     this.#pool.acquire(parked, (error, descriptor) => {
       if (error === null) this.#read(descriptor, offset, length, released);
-      else released(toDiskError(error, this.path), new Uint8Array(0));
+      else released(toDiskError(error, this.path), NO_BYTES);
     });
   }
 
   #read(descriptor: number, offset: number, length: number, finished: DiskCallback<Uint8Array>): void {
-    const bytes = new Uint8Array(length);
-    const read = (at: number): void => {
-      retryTemporaryErrors<number>(
-        (done) => fs.read(descriptor, bytes, at, length - at, offset + at, done),
-        (error, count) => {
-          if (error !== null) finished(toDiskError(error, this.path), bytes);
-          else if (count === 0 || at + count === length) finished(null, bytes.subarray(0, at + count));
-          else read(at + count);
+    const read = (start: Uint8Array): void => {
+      retryTemporaryErrors<Uint8Array>(
+        (done) => this.#claim.call('read', [descriptor, length - start.length, offset + start.length], done),
+        (error, more) => {
+          if (error !== null) return finished(toDiskError(error, this.path), NO_BYTES);
+          if (more.length === 0) return finished(null, start);
+          const bytes = start.length === 0 ? more : new Uint8Array(Buffer.concat([start, more]));
+          if (bytes.length === length) finished(null, bytes);
+          else read(bytes);
         },
       );
     };
-    read(0);
+    read(NO_BYTES);
   }
 
   readNow(offset: number, length: number): Uint8Array {
     if (this.#isClosed) throw this.#closedError();
+    const exitError = this.#claim.thread?.exitError;
+    if (exitError) throw toDiskError(exitError, this.path);
     // The memory is not cleared, because the read overwrites it. A short read returns a copy of its part.
     const bytes = new Uint8Array(Buffer.allocUnsafeSlow(length).buffer, 0, length);
     try {
@@ -109,11 +132,29 @@ export class NodeFile implements DiskFile {
       setImmediate(() => finished(error));
       return;
     }
-    const inTwo = (): void =>
-      this.#write(offset, bytes, (error) => {
-        if (error !== null) finished(error);
-        else this.#sync(finished);
-      });
+    const { thread } = this.#claim;
+    if (thread === null) this.#writeAndSyncInPool(offset, bytes, finished);
+    else this.#writeAndSyncOnThread(thread, offset, bytes, finished);
+  }
+
+  #writeAndSyncOnThread(thread: DiskThread, offset: number, bytes: Uint8Array, finished: DiskCallback): void {
+    thread.writeAndSync(this.#descriptor, bytes, offset, (error) => {
+      if (!error) finished(this.#syncError);
+      else if ((error as NodeJS.ErrnoException).syscall === 'fdatasync')
+        finished(this.#recordSyncFailure(error));
+      else if (isResourceError(error) || mayBeBusy(error)) this.#writeThenSync(offset, bytes, finished);
+      else finished(toDiskError(error, this.path));
+    });
+  }
+
+  #writeThenSync(offset: number, bytes: Uint8Array, finished: DiskCallback): void {
+    this.#write(offset, bytes, (error) => {
+      if (error !== null) finished(error);
+      else this.#sync(finished);
+    });
+  }
+
+  #writeAndSyncInPool(offset: number, bytes: Uint8Array, finished: DiskCallback): void {
     // Use a single synced write, unless the file has other changes that must be synced too.
     const isClean = this.#changeCount === this.#syncedChangeCount && this.#syncError === null;
     const inFlight =
@@ -121,18 +162,18 @@ export class NodeFile implements DiskFile {
       this.#syncedWriter.write(offset, bytes, (error) => {
         if (error === null) finished(this.#syncError);
         // Retrying is safe: all the bytes are written again, and nothing else was waiting for a sync.
-        else if (isResourceError(error)) inTwo();
+        else if (isResourceError(error)) this.#writeThenSync(offset, bytes, finished);
         else finished(this.#recordSyncFailure(error));
       });
-    if (!inFlight) inTwo();
+    if (!inFlight) this.#writeThenSync(offset, bytes, finished);
   }
 
   allocate(length: number, done: DiskCallback): void {
     const finished = this.#beginOperation(done);
     if (finished === null) return;
-    fs.fstat(this.#descriptor, (error, stats) => {
+    this.#claim.call('size', [this.#descriptor], (error, size) => {
       if (error) finished(toDiskError(error, this.path));
-      else this.#writeZeros(stats.size, stats.size, length, finished);
+      else this.#writeZeros(size, size, length, finished);
     });
   }
 
@@ -140,7 +181,7 @@ export class NodeFile implements DiskFile {
     const finished = this.#beginOperation(done);
     if (finished === null) return;
     this.#changeCount += 1;
-    fs.ftruncate(this.#descriptor, length, (error) => {
+    this.#claim.call('ftruncate', [this.#descriptor, length], (error) => {
       this.#changeCount += 1;
       finished(this.#mapError(error));
     });
@@ -149,16 +190,30 @@ export class NodeFile implements DiskFile {
   size(done: DiskCallback<number>): void {
     const finished = this.#beginOperation(done);
     if (finished === null) return;
-    fs.fstat(this.#descriptor, (error, stats) => finished(this.#mapError(error), stats?.size ?? 0));
+    this.#claim.call('size', [this.#descriptor], (error, size) => finished(this.#mapError(error), size ?? 0));
   }
 
   park(): void {
     if (this.#isClosed || this.#whenIdle !== null) return;
     this.#whenIdle = () => {
-      this.#parked ??= this.#pool.add(this.#location, this.#descriptor);
+      if (this.#parked !== null) return;
+      if (this.#mustOpenerClose) this.#parkReopened();
+      else this.#parked = this.#pool.add(this.#location, this.#descriptor);
     };
     const finished = this.#beginOperation<void>(() => {});
     this.#syncedWriter.close(() => finished?.(null));
+  }
+
+  /** Parks the file with a descriptor that this thread has opened, because the pool closes descriptors synchronously. */
+  #parkReopened(): void {
+    try {
+      this.#parked = this.#pool.add(this.#location, fs.openSync(this.#location, 'r'));
+    } catch {
+      // The file keeps its descriptor, which may be the last link to its data. The end of the next read tries again.
+      return;
+    }
+    const finished = this.#beginOperation<void>(() => {}, true);
+    this.#claim.call('close', [this.#descriptor], () => finished?.(null));
   }
 
   /** Closes the file after all calls in flight have completed. A descriptor closed too early could be reused for another file. */
@@ -168,10 +223,20 @@ export class NodeFile implements DiskFile {
       return;
     }
     this.#isClosed = true;
+    const closed: Done<void> = (error) => {
+      this.#claim.release();
+      done(this.#mapError(error));
+    };
     const close = (): void => {
       const descriptor = this.#parked === null ? this.#descriptor : this.#pool.remove(this.#parked);
-      if (descriptor === null) setImmediate(() => done(null));
-      else this.#syncedWriter.close(() => fs.close(descriptor, (error) => done(this.#mapError(error))));
+      const wasOpenedHere = this.#parked !== null && this.#mustOpenerClose;
+      if (descriptor !== null && !wasOpenedHere && !this.#claim.thread?.exitError) {
+        this.#syncedWriter.close(() => this.#claim.call('close', [descriptor], closed));
+        return;
+      }
+      // Inside a `Worker`, the descriptors of a dead thread are closed already.
+      if (descriptor !== null && (wasOpenedHere || !this.#mustOpenerClose)) closeQuietly(descriptor);
+      setImmediate(() => closed(null));
     };
     if (this.#inFlight === 0) close();
     else this.#whenIdle = close;
@@ -192,7 +257,9 @@ export class NodeFile implements DiskFile {
     };
   }
 
-  #write(offset: number, bytes: Uint8Array, onWritten: (error: DiskError | null) => void): void {
+  /** @param content is the bytes, or a number of zeros. */
+  #write(offset: number, content: Uint8Array | number, onWritten: (error: DiskError | null) => void): void {
+    const length = typeof content === 'number' ? content : content.length;
     this.#changeCount += 1;
     const done = (error: DiskError | null): void => {
       this.#changeCount += 1;
@@ -200,10 +267,13 @@ export class NodeFile implements DiskFile {
     };
     const write = (at: number): void => {
       retryTemporaryErrors<number>(
-        (written) => fs.write(this.#descriptor, bytes, at, bytes.length - at, offset + at, written),
+        (written) =>
+          typeof content === 'number'
+            ? this.#claim.call('writeZeros', [this.#descriptor, length - at, offset + at], written)
+            : this.#claim.call('write', [this.#descriptor, content.subarray(at), offset + at], written),
         (error, count) => {
           if (error !== null) done(toDiskError(error, this.path));
-          else if (at + count === bytes.length) done(null);
+          else if (at + count === length) done(null);
           else if (count === 0)
             done(new DiskError('io', this.path, `no bytes could be written to ${this.path}`));
           else write(at + count);
@@ -224,7 +294,7 @@ export class NodeFile implements DiskFile {
       return;
     }
     const changes = this.#changeCount;
-    fs.fdatasync(this.#descriptor, (error) => {
+    this.#claim.call('fdatasync', [this.#descriptor], (error) => {
       if (!error) this.#syncedChangeCount = Math.max(this.#syncedChangeCount, changes);
       done(error ? this.#recordSyncFailure(error) : this.#syncError);
     });
@@ -262,12 +332,11 @@ export class NodeFile implements DiskFile {
       return;
     }
     const bytes = Math.min(MAX_ZEROS_BYTES, length - at);
-    const piece = bytes <= ZEROS.length ? ZEROS.subarray(0, bytes) : new Uint8Array(bytes);
-    this.#write(at, piece, (error) => {
-      if (error === null) this.#writeZeros(before, at + piece.length, length, done);
+    this.#write(at, bytes, (error) => {
+      if (error === null) this.#writeZeros(before, at + bytes, length, done);
       // Release the blocks allocated so far, and report the original error.
       else {
-        fs.ftruncate(this.#descriptor, before, () => {
+        this.#claim.call('ftruncate', [this.#descriptor, before], () => {
           this.#changeCount += 1;
           done(error);
         });

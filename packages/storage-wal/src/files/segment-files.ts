@@ -257,7 +257,7 @@ export class SegmentFiles {
     }
   }
 
-  /** Removes segments one at a time: each unlink blocks an I/O thread while space is reclaimed, and log writes need a thread too. */
+  /** Removes segments one at a time: each unlink blocks the disk's thread while space is reclaimed, and log writes need it too. */
   *#removeUnneeded(): Steps<void> {
     for (let segment = this.#removalQueue[0]; segment !== undefined; segment = this.#removalQueue[0]) {
       try {

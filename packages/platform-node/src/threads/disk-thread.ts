@@ -1,0 +1,229 @@
+import * as fs from 'node:fs';
+import { devNull } from 'node:os';
+import type { Worker } from 'node:worker_threads';
+import { type CallArguments, type CallName, type CallResult, callInPool, type Done } from './system-calls.ts';
+import {
+  CALL_COUNT,
+  createSharedMemory,
+  IS_SLOT_FILLED,
+  type Reply,
+  THREAD_PROGRAM,
+} from './thread-program.ts';
+
+const START_SAMPLE_MS = 1_000;
+/** Samples are counted instead of time, so that a pause of the process does not look like a failed start. */
+const MAX_START_SAMPLES = 10;
+
+/** A descriptor that the thread has opened, and the identity of its file. */
+interface Probe {
+  readonly descriptor: number;
+  readonly dev: number;
+  readonly ino: number;
+}
+
+/**
+ * A worker thread that makes blocking calls, one at a time. It keeps the process alive only while a call is pending.
+ *
+ * If the thread cannot start, or its descriptors do not work on this thread, all calls go to the thread pool. If it dies later, all calls
+ * fail, because the effect of the pending ones is unknown.
+ */
+export class DiskThread {
+  #state: 'starting' | 'started' | 'unavailable' = 'starting';
+  #worker: Worker | null = null;
+  #exitError: Error | null = null;
+  readonly #memory = createSharedMemory();
+  readonly #callsBeforeStart: (() => void)[] = [];
+  readonly #pendingCalls = new Map<number, Done<never>>();
+  #nextId = 1;
+  /** The call that occupies the slot of the shared memory. */
+  #slotId: number | null = null;
+  /** The replies from this id on are deferred. It is null until the first reply in a turn of the event loop. */
+  #firstDeferredId: number | null = null;
+  #startTimer: ReturnType<typeof setInterval> | undefined;
+
+  constructor() {
+    try {
+      this.#start();
+    } catch (error) {
+      this.#failStart(error as Error);
+    }
+  }
+
+  /** True once calls go to the thread. It never changes after the first call has completed. */
+  get hasStarted(): boolean {
+    return this.#state === 'started';
+  }
+
+  /** The error of all calls once the thread has died, or null. Its descriptors may have been closed, and their numbers reused. */
+  get exitError(): Error | null {
+    return this.#exitError;
+  }
+
+  call<Name extends CallName>(name: Name, args: CallArguments<Name>, done: Done<CallResult<Name>>): void {
+    if (this.#state === 'started') this.#post(name, args, done);
+    else if (this.#state === 'unavailable') callInPool(name, args, done);
+    else this.#callsBeforeStart.push(() => this.call(name, args, done));
+  }
+
+  /** Writes all bytes and syncs in one round trip. The thread must have started. An error of the sync has the `syscall` `fdatasync`. */
+  writeAndSync(descriptor: number, bytes: Uint8Array, offset: number, done: Done<void>): void {
+    const { signals, slotHeader, slotBytes } = this.#memory;
+    if (this.#slotId !== null || bytes.length > slotBytes.length || this.#exitError !== null) {
+      this.#post('writeAndSync', [descriptor, bytes, offset], done);
+      return;
+    }
+    this.#slotId = this.#nextId;
+    slotHeader.set([this.#slotId, descriptor, bytes.length, offset]);
+    slotBytes.set(bytes);
+    Atomics.store(signals, IS_SLOT_FILLED, 1);
+    this.#awaitReply(done);
+  }
+
+  /** Ends the thread, which must have no open files. */
+  stop(): void {
+    void this.#worker?.terminate();
+  }
+
+  #start(): void {
+    // Bundlers treat the first argument of an imported `Worker` as a file name.
+    const threads = process.getBuiltinModule('node:worker_threads');
+    const worker = new threads.Worker(THREAD_PROGRAM, {
+      eval: true,
+      name: 'smalti disk',
+      workerData: this.#memory,
+      // The application's preloaded modules must not run again, and its output streams get no further listeners.
+      execArgv: [],
+      env: {},
+      stdout: true,
+      stderr: true,
+      trackUnmanagedFds: false,
+      resourceLimits: { maxYoungGenerationSizeMb: 2 },
+    });
+    this.#worker = worker;
+    let cause: Error | undefined;
+    const onError = (error: Error): void => {
+      cause ??= error;
+      this.stop();
+    };
+    worker.on('message', (reply: Reply) => this.#onReply(reply));
+    worker.on('error', onError).on('messageerror', onError);
+    // Calls fail only after the exit, so that no write can follow the release of a directory's lock.
+    worker.on('exit', (code) => this.#onExit(cause ?? new Error(`exit code ${code}`)));
+    let samples = 0;
+    this.#startTimer = setInterval(() => {
+      if (++samples === MAX_START_SAMPLES) this.#failStart(new Error('the start timed out'));
+    }, START_SAMPLE_MS);
+    this.#post<Probe>('probe', [devNull], (error, probe) => {
+      if (error) return this.#failStart(error);
+      const state = worksHere(probe) ? 'started' : 'unavailable';
+      this.#post('close', [probe.descriptor], () => this.#endStart(state));
+    });
+  }
+
+  #failStart(cause: Error): void {
+    if (this.#state === 'starting') warnOfPool(cause);
+    this.#endStart('unavailable');
+  }
+
+  #endStart(state: 'started' | 'unavailable'): void {
+    if (this.#state !== 'starting') return;
+    this.#state = state;
+    clearInterval(this.#startTimer);
+    if (state === 'unavailable') this.stop();
+    for (const call of this.#callsBeforeStart.splice(0)) call();
+  }
+
+  #post<T>(name: CallName | 'probe' | 'writeAndSync', args: readonly unknown[], done: Done<T>): void {
+    if (this.#exitError !== null) {
+      setImmediate(() => done(this.#exitError, undefined as T));
+      return;
+    }
+    // A message would clone the whole buffer behind a view, so the viewed bytes are copied, and the copy is transferred.
+    const sent = args.map((each) => (isBytes(each) ? new Uint8Array(each) : each));
+    const buffers = sent.filter(isBytes).map(({ buffer }) => buffer);
+    this.#worker?.postMessage([this.#nextId, name, sent], buffers);
+    this.#awaitReply(done);
+  }
+
+  /** Wakes the thread for the call that was just submitted with `#nextId`. */
+  #awaitReply(done: Done<never>): void {
+    Atomics.add(this.#memory.signals, CALL_COUNT, 1);
+    Atomics.notify(this.#memory.signals, CALL_COUNT);
+    if (this.#pendingCalls.size === 0) this.#worker?.ref();
+    this.#pendingCalls.set(this.#nextId++, done);
+  }
+
+  #onReply(reply: Reply): void {
+    if (typeof reply === 'number') {
+      this.#complete(reply, null, undefined);
+      return;
+    }
+    const [id, failure, value] = reply;
+    // Under Jest, the arrays in a message belong to another realm.
+    const own = isBytes(value) ? new Uint8Array(value.buffer, value.byteOffset, value.length) : value;
+    this.#complete(id, failure && Object.assign(new Error(failure.message), failure), own);
+  }
+
+  /**
+   * A port also delivers the messages that arrive while its listener runs, so a chain of calls could keep timers and sockets waiting.
+   * The reply to a call from the same turn is therefore deferred. Deferring every reply would cost each write a turn of a busy event loop.
+   */
+  #complete(id: number, error: Error | null, value: unknown): void {
+    const done = this.#pendingCalls.get(id) as Done<unknown> | undefined;
+    if (done === undefined) return;
+    this.#pendingCalls.delete(id);
+    if (id === this.#slotId) this.#slotId = null;
+    if (this.#pendingCalls.size === 0) this.#worker?.unref();
+    if (this.#firstDeferredId === null) {
+      this.#firstDeferredId = this.#nextId;
+      setImmediate(this.#endTurn);
+    }
+    if (id < this.#firstDeferredId) done(error, value);
+    else {
+      // Replies keep their order, so that a successful sync cannot overtake a failed one.
+      this.#firstDeferredId = 0;
+      setImmediate(done, error, value);
+    }
+  }
+
+  readonly #endTurn = (): void => {
+    this.#firstDeferredId = null;
+  };
+
+  #onExit(cause: Error): void {
+    if (this.#state !== 'started') {
+      this.#failStart(cause);
+      return;
+    }
+    // The error has no code, so it counts as a failure of the device, and is never retried.
+    const error = new Error(`the disk thread has exited (${cause.message})`, { cause });
+    this.#exitError = error;
+    for (const done of this.#pendingCalls.values()) setImmediate(() => done(error, undefined as never));
+    this.#pendingCalls.clear();
+  }
+}
+
+function isBytes(value: unknown): value is Uint8Array<ArrayBuffer> {
+  return ArrayBuffer.isView(value);
+}
+
+/** Returns false where each thread has its own descriptors, or where `node:fs` is replaced by a file system in memory. */
+function worksHere({ descriptor, dev, ino }: Probe): boolean {
+  try {
+    const stats = fs.fstatSync(descriptor);
+    return stats.dev === dev && stats.ino === ino;
+  } catch {
+    return false;
+  }
+}
+
+let hasWarned = false;
+
+function warnOfPool(cause: Error): void {
+  if (hasWarned) return;
+  hasWarned = true;
+  const text =
+    `a disk thread could not start (${cause.message}), so disk calls share the thread pool with the application: ` +
+    "check the process's limits on threads, memory and open files";
+  process.emitWarning(text, { type: 'SmaltiWarning', code: 'DISK_USES_POOL' });
+}

@@ -1,0 +1,105 @@
+import { dirname, resolve } from 'node:path';
+import { DiskThread } from './disk-thread.ts';
+import { type CallArguments, type CallName, type CallResult, callInPool, type Done } from './system-calls.ts';
+
+/** Bounds the memory of a process with many stores. Further stores use the pool, because on a shared thread they could delay a log. */
+export const MAX_THREADS = 8;
+/** How long a thread without a claim waits for the next one before it ends. */
+export const MAX_IDLE_MS = 2_000;
+
+const claimsWithThread = new Set<ThreadClaim>();
+const idleThreads = new Map<DiskThread, ReturnType<typeof setTimeout>>();
+
+/**
+ * Gives its owner, such as a disk, a thread of its own for as long as a call is pending or a file is open. A `Disk` is never closed, so
+ * nothing else shows when its thread can end.
+ */
+export class ThreadClaim {
+  /** The directory in which the owner works, if any. */
+  readonly directory: string | null;
+  readonly #wantsThread: boolean;
+  #thread: DiskThread | null = null;
+  #holdCount = 0;
+
+  /** @param wantsThread is false to make all calls in the thread pool. */
+  constructor(directory: string | null, wantsThread: boolean) {
+    this.directory = directory;
+    this.#wantsThread = wantsThread && canUseThreads();
+  }
+
+  /** The thread that makes the calls, or null if the pool does. It stays the same from a completed call until the last `release`. */
+  get thread(): DiskThread | null {
+    return this.#thread?.hasStarted ? this.#thread : null;
+  }
+
+  /** Makes a call. The thread is held until `done` returns, so a further call from there may use a descriptor that this one opened. */
+  call<Name extends CallName>(name: Name, args: CallArguments<Name>, done: Done<CallResult<Name>>): void {
+    this.hold();
+    const finished: typeof done = (error, value) => {
+      try {
+        done(error, value);
+      } finally {
+        this.release();
+      }
+    };
+    if (this.#thread === null) callInPool(name, args, finished);
+    else this.#thread.call(name, args, finished);
+  }
+
+  /** Keeps the thread until the matching `release`. */
+  hold(): void {
+    if (this.#holdCount++ > 0) return;
+    if (!this.#wantsThread || claimsWithThread.size >= MAX_THREADS) return;
+    this.#thread = takeIdleThread() ?? new DiskThread();
+    claimsWithThread.add(this);
+  }
+
+  release(): void {
+    const thread = this.#thread;
+    if (--this.#holdCount > 0 || thread === null) return;
+    claimsWithThread.delete(this);
+    this.#thread = null;
+    const timer = setTimeout(() => {
+      if (idleThreads.delete(thread)) thread.stop();
+    }, MAX_IDLE_MS);
+    // With the DOM's timers, as in some test environments, a timer is a number.
+    timer.unref?.();
+    idleThreads.set(thread, timer);
+  }
+}
+
+/** A thread would escape the restrictions of Node's permission model, and Deno cannot read a thread's port without an event loop. */
+function canUseThreads(): boolean {
+  return (
+    process.permission === undefined &&
+    process.versions.deno === undefined &&
+    'SharedArrayBuffer' in globalThis
+  );
+}
+
+function takeIdleThread(): DiskThread | null {
+  // The most recently used thread comes first, so that the others can end.
+  for (const [thread, timer] of [...idleThreads].reverse()) {
+    clearTimeout(timer);
+    idleThreads.delete(thread);
+    if (thread.exitError === null) return thread;
+  }
+  return null;
+}
+
+/**
+ * Examines a directory or a file in it, on the thread of the store that has files open there. Without such a store it uses the pool,
+ * because a periodic check does not justify a thread. It rejects with the system's error.
+ */
+export function examinePath<Name extends 'stat' | 'lstat' | 'readdir'>(
+  name: Name,
+  path: string,
+): Promise<CallResult<Name>> {
+  const directory = resolve(name === 'readdir' ? path : dirname(path));
+  const claim = [...claimsWithThread].find((each) => each.directory === directory);
+  return new Promise((fulfil, reject) =>
+    (claim ?? new ThreadClaim(null, false)).call(name, [path] as CallArguments<Name>, (error, value) =>
+      error ? reject(error) : fulfil(value),
+    ),
+  );
+}
