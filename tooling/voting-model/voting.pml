@@ -83,7 +83,7 @@ mtype = { leaderHasCommittedEntries, oneElectionPerTerm, commitsAgree, someNodeC
 #define NEEDED(n) (ALL_VOTERS(LAST(n)) \
   | (!NO_SOLE_VOTER && SIZE(VOTERS(LAST(n))) == 1 -> LEARNERS(LAST(n)) : 0) \
   | (!NO_WITNESS_VOTE && IS_RESTORED(n) -> knowers & connected : 0))
-/* countVotes */
+/* hasWon */
 #define WINS(n, any, sure) (QUORUM(LAST(n), sure, NO_JOINT_ELECTION) || !NO_UNANIMITY && (NEEDED(n) & ~(any)) == 0)
 /* isUpToDate */
 #define UP_TO_DATE(n, p) (TERM(LAST(n)) > TERM(LAST(p)) || TERM(LAST(n)) == TERM(LAST(p)) && disk[n].last >= disk[p].last)
@@ -129,7 +129,7 @@ inline endDoubt(n) {
   fi
 }
 
-/* startElection and countOwnVote */
+/* startElection and handleVoteStored */
 inline campaign(n) {
   k = disk[n].term + 1; adoptTerm(n, k);
   disk[n].vote = n + 1; mem[n].role = CANDIDATE;
@@ -265,7 +265,11 @@ inline restore(n) {
   assign(disk[n], copy); assign(copy, blank);
   phase = RESTORED; synced[n] = 0; syncedBefore[n] = 0; restart(n);
   printf("%d is restored from the copy\n", n);
-  /* Assumption: n was down for longer than an election timeout. That ends all campaigns, and check-quorum has run without n. */
+  /*
+   * Assumption: n was down until all campaigns had ended, and check-quorum had run without n. A ballot expires 3 * electionMaxMs after
+   * its requests (ballotLifetimeMs). A leader steps down at most electionMinMs + electionMaxMs after its last contact with a quorum
+   * (maxQuorumSilenceMs). Both bounds hold for a paused process too.
+   */
   EACH(j) {
     k = 0;
     EACH(i) { k = k | (i != n && disk[i].term <= disk[j].term) << i }

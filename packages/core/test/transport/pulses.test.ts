@@ -100,6 +100,19 @@ describe('the pulses of a link', () => {
     expect(frames.pulses).toBe(3);
   });
 
+  test('keep the time of their last answer when they expire, and ignore an answer that is read later', () => {
+    const { clock, carry, pulse } = setUp(1);
+    pulse('a', 1).beat(INTERVAL_MS, 250);
+    pulse('b', 1).confirm(LONG_MS);
+    clock.advance(INTERVAL_MS);
+    carry();
+    clock.advance(INTERVAL_MS);
+    clock.advance(50);
+    carry();
+    clock.advance(INTERVAL_MS);
+    expect(pulse('a', 1).answeredAt).toBe(INTERVAL_MS);
+  });
+
   test('are not confirmed by the answer to an earlier pulse that did not list the bond', () => {
     const { clock, wires, carry, pulse } = setUp(2);
     pulse('a', 1).beat(INTERVAL_MS, LONG_MS);

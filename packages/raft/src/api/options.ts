@@ -52,7 +52,10 @@ export interface Timing {
   readonly electionMinMs: number;
   /** The maximum election timeout. It must exceed `electionMinMs`, or it is refused with `BAD_OPTION`. Default twice `electionMinMs`. */
   readonly electionMaxMs: number;
-  /** A leader steps down if a disk write has been pending for this long. Default `electionMaxMs`. */
+  /**
+   * A leader steps down if a disk write has been pending for this long, and a quorum of other voters has stored more. If they are
+   * healthy but not ahead, it waits five times as long. Default `electionMaxMs`.
+   */
   readonly diskStallMs: number;
   /** How long a leader holds back a new commit index, hoping to piggyback it on the next entries. Default a twentieth of `heartbeatMs`. */
   readonly commitDelayMs?: number;

@@ -27,7 +27,6 @@ import type { Message } from '../engine/messages.ts';
 import type { EngineOptions } from '../engine/state/core.ts';
 import type { StalenessBound } from '../engine/state/substates.ts';
 import type { CalendarLeadChange } from '../engine/time/calendar.ts';
-import { keepaliveIntervalMs } from '../engine/timing.ts';
 import type { EngineView, PeerView, SessionView } from '../engine/view.ts';
 import { Keepalives } from './keepalives.ts';
 
@@ -133,13 +132,7 @@ export class Driver implements Consensus {
       log.probe(DISK_PROBE_BYTES, (error) => this.#onDiskProbed(error));
     });
     const keepaliveOf = (peer: MemberKey): BondPulse | null => port.keepaliveOf(peer);
-    const keepaliveMs = keepaliveIntervalMs(options);
-    this.#keepalives = new Keepalives(
-      clock,
-      keepaliveMs,
-      MAX_IDLE_TIMEOUTS * options.electionMaxMs,
-      keepaliveOf,
-    );
+    this.#keepalives = new Keepalives(clock, options, MAX_IDLE_TIMEOUTS * options.electionMaxMs, keepaliveOf);
     const recovered = { hardState: log.hardState, shape: readLogMetadata(log), lastStamp };
     this.#engine = new Engine(options, recovered, clock.now());
     this.armTimer();

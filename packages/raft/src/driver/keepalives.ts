@@ -1,4 +1,5 @@
 import type { BondPulse, Clock, MemberKey } from '@smalti/core';
+import { type ElectionTiming, keepaliveIntervalMs, quiescentTimerGrainMs } from '../engine/timing.ts';
 
 /** The time at which a peer's keepalive, or its confirmation of our keepalive, arrived. */
 export interface KeepaliveArrival {
@@ -11,9 +12,6 @@ interface QuiescentLink {
   /** The latest arrival time that was reported to the engine. */
   reportedAt: number;
 }
-
-/** The granularity of timers in quiescent groups, as a share of the keepalive interval. */
-const TIMER_GRAIN_SHARE = 1 / 2;
 
 const NO_ARRIVALS: readonly KeepaliveArrival[] = [];
 
@@ -31,18 +29,17 @@ export class Keepalives {
   #leaderLink: { readonly leader: MemberKey; readonly link: QuiescentLink } | null = null;
 
   /**
-   * @param everyMs the interval between keepalives.
    * @param confirmMs how long the transport confirms keepalives without any action by this group. This time must exceed the group's longest idle time.
    */
   constructor(
     clock: Clock,
-    everyMs: number,
+    timing: ElectionTiming,
     confirmMs: number,
     keepaliveOf: (peer: MemberKey) => BondPulse | null,
   ) {
     this.#clock = clock;
-    this.#intervalMs = everyMs;
-    this.#timerGrainMs = everyMs * TIMER_GRAIN_SHARE;
+    this.#intervalMs = keepaliveIntervalMs(timing);
+    this.#timerGrainMs = quiescentTimerGrainMs(timing);
     this.#confirmMs = confirmMs;
     this.#keepaliveOf = keepaliveOf;
   }
@@ -81,8 +78,9 @@ export class Keepalives {
   wakeTime(dueMs: number): number {
     if (this.#leaderLink === null && this.#followerLinks.size === 0) return dueMs;
     if (dueMs < this.#clock.now() + this.#intervalMs) return dueMs;
-    // Floating-point rounding could give a time before the deadline, and the timer would then fire in an endless loop.
-    return Math.max(dueMs, Math.ceil(dueMs / this.#timerGrainMs) * this.#timerGrainMs);
+    // With `Math.ceil`, floating-point errors could delay a deadline that lies on the grid, or give a time before the deadline.
+    const nearest = Math.round(dueMs / this.#timerGrainMs);
+    return (nearest * this.#timerGrainMs >= dueMs ? nearest : nearest + 1) * this.#timerGrainMs;
   }
 
   /** Returns the keepalives and confirmations that have arrived since the last call. */

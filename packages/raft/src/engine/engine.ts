@@ -2,7 +2,8 @@ import type { Anchor, Configuration, Cursor, Entry, Index, MemberKey, Term } fro
 import { unreachable } from '@smalti/core/internal';
 import {
   campaign,
-  countOwnVote,
+  handleStall,
+  handleVoteStored,
   handOver,
   loseQuorum,
   postponeCampaign,
@@ -10,6 +11,7 @@ import {
 } from './elections/election.ts';
 import { handleRollback } from './elections/rollback.ts';
 import { checkDiskSpeed, checkEventLoop, timeRound, timeWrite } from './elections/slow-leader.ts';
+import { detectPause, othersStoreBetter, quorumDeadline } from './elections/step-down.ts';
 import { beginTransfer, expireTransfer } from './elections/transfer.ts';
 import { receive } from './inbox.ts';
 import type { Effect, EngineRole, Input, LogMetadata, ProposalPosition } from './io.ts';
@@ -40,9 +42,9 @@ import {
 import { handleBytesArriving } from './replication/slow-links.ts';
 import {
   type Core,
-  diskIsStalled,
   type EngineOptions,
   emitLogLine,
+  isVoteStored,
   newCore,
   type Recovered,
 } from './state/core.ts';
@@ -108,18 +110,15 @@ export class Engine {
   /** Returns when the next `tick` is due, on the clock of `now`. */
   nextDeadline(): number {
     const core = this.#core;
-    const { options } = core;
     if (core.role !== 'leader') {
       const remote = core.reads.remote.values().next().value;
       return remote === undefined
         ? core.electionAt
         : Math.min(core.electionAt, remote + replyTimeoutMs(core));
     }
-    const oldest = core.disk.pending[0];
-    const stall = oldest === undefined ? Number.POSITIVE_INFINITY : oldest.at + options.diskStallMs;
     const transfer = core.transfer?.until ?? Number.POSITIVE_INFINITY;
-    const quorum = this.#quorumContactAt() + options.electionMinMs;
-    return Math.min(core.heartbeatAt, core.observersAt, core.commitAt, stall, transfer, quorum);
+    const quorum = quorumDeadline(core, this.#quorumContactAt());
+    return Math.min(core.heartbeatAt, core.observersAt, core.commitAt, transfer, quorum);
   }
 
   get view(): EngineView {
@@ -260,7 +259,7 @@ export class Engine {
         handleRead(core, input.id);
         return;
       case 'persisted':
-        if (completeWrite(core, input.seq)) this.#onWriteDurable();
+        this.#onWriteDurable(input.seq);
         return;
       case 'disk-full':
         this.#onDiskFull(input.seq, input.shape);
@@ -327,8 +326,7 @@ export class Engine {
         suspend(core, input.reason);
         return;
       case 'stall':
-        if (input.stalled) core.stalled.add(input.member);
-        else core.stalled.delete(input.member);
+        handleStall(core, input.member, input.stalled);
         return;
       case 'recovered':
         core.reluctant = core.options.reluctant ?? false;
@@ -382,9 +380,11 @@ export class Engine {
     broadcastAppends(core);
   }
 
-  #onWriteDurable(): void {
+  #onWriteDurable(seq: number): void {
     const core = this.#core;
-    countOwnVote(core);
+    const wasVoteStored = isVoteStored(core);
+    if (!completeWrite(core, seq)) return;
+    if (!wasVoteStored && isVoteStored(core)) handleVoteStored(core);
     if (core.role === 'leader') advanceCommit(core);
     else followCommit(core);
     if (core.role === 'leader') checkDiskSpeed(core);
@@ -425,10 +425,10 @@ export class Engine {
       return;
     }
     const jumped = clockJumped(core);
-    // Check-quorum (Thesis §6.2): a leader steps down if no quorum answers.
-    if (now >= this.#quorumContactAt() + options.electionMinMs) {
+    detectPause(core);
+    if (now >= quorumDeadline(core, this.#quorumContactAt())) {
       loseQuorum(core);
-    } else if (diskIsStalled(core)) {
+    } else if (othersStoreBetter(core)) {
       handOver(core, `its disk has not completed a write for ${options.diskStallMs} ms`);
     } else if (now >= core.heartbeatAt) {
       checkEventLoop(core, now - core.heartbeatAt);

@@ -4,6 +4,7 @@ import { isDoubtful } from './elections/doubt.ts';
 import {
   becomeFollower,
   handlePreVote,
+  handlePreVoteReply,
   handleVote,
   handleVoteReply,
   takeOver,
@@ -96,8 +97,10 @@ function dispatch(core: Core, from: MemberKey, message: Message): void {
     case 'vote':
       handleVote(core, from, message);
       return;
-    case 'vote-reply':
     case 'pre-vote-reply':
+      handlePreVoteReply(core, from, message);
+      return;
+    case 'vote-reply':
       handleVoteReply(core, from, message);
       return;
     case 'read-index':

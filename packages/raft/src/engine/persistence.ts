@@ -2,7 +2,7 @@ import { type Cursor, type Entry, type Index, invariant, SmaltiError } from '@sm
 import type { LogMetadata } from './io.ts';
 import { type ConfigurationAt, EngineLog } from './log/log.ts';
 import { raiseCommit } from './replication/commit.ts';
-import { type Core, emitLogLine } from './state/core.ts';
+import { type Core, emitLogLine, isVoteStored } from './state/core.ts';
 import { endSession } from './sync-session/session-state.ts';
 import { groupTime, noteTime } from './time/group-time.ts';
 import { noteLastStamp, tickForTimeJump } from './time/time-jumps.ts';
@@ -86,6 +86,7 @@ export function stageReset(
     provesDurableThrough: index,
     at: core.now,
     installs: index,
+    outdoneAt: null,
   });
   const commit = Math.max(core.commit, index) as Index;
   core.effects.push({
@@ -111,7 +112,14 @@ export function flushWrites(core: Core): void {
   disk.seq += 1;
   if (disk.hardDirty) disk.hardSeq = disk.seq;
   const last = entries.at(-1)?.index ?? (0 as Index);
-  disk.pending.push({ seq: disk.seq, last, provesDurableThrough: last, at: core.now, installs: 0 as Index });
+  disk.pending.push({
+    seq: disk.seq,
+    last,
+    provesDurableThrough: last,
+    at: core.now,
+    installs: 0 as Index,
+    outdoneAt: null,
+  });
   core.effects.push({
     type: 'persist',
     seq: disk.seq,
@@ -164,7 +172,7 @@ export function completeWrite(core: Core, seq: number): boolean {
     if (write.last > 0) disk.full = false;
     raiseCommit(core, write.installs);
   }
-  if (!disk.hardDirty && disk.durableSeq >= disk.hardSeq) disk.term = core.term;
+  if (isVoteStored(core)) disk.term = core.term;
   return true;
 }
 

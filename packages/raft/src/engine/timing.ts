@@ -65,6 +65,24 @@ export function stepDownBackoffMs({ electionMaxMs }: ElectionTiming): number {
   return 2 * electionMaxMs;
 }
 
+/**
+ * Returns how long a candidate counts votes after it has requested them. This limit and {@link maxQuorumSilenceMs} keep a node from
+ * relying on a voter that has since been restored from an older copy: see docs/internals/voting-model.md.
+ */
+export function ballotLifetimeMs({ electionMaxMs }: ElectionTiming): number {
+  return 3 * electionMaxMs;
+}
+
+/** Returns the longest time for which a paused leader keeps leading after its last contact with a quorum. */
+export function maxQuorumSilenceMs({ electionMinMs, electionMaxMs }: ElectionTiming): number {
+  return electionMinMs + electionMaxMs;
+}
+
+/** Returns the delay of a heartbeat from which a leader concludes that its process was paused. */
+export function minPauseMs({ heartbeatMs }: ElectionTiming): number {
+  return heartbeatMs / 2;
+}
+
 /** Returns how long a node whose directory may be an old copy waits for the other voters before it leads. */
 export function awaitVotersMs({ electionMinMs }: ElectionTiming): number {
   return 2 * electionMinMs;
@@ -87,9 +105,19 @@ export function progressSampleMs({ electionMinMs }: ElectionTiming): number {
 
 // Quiescence
 
-/** Returns the time between a leader's checks of a quiescent group. */
-export function quiescenceCheckMs({ heartbeatMs, electionMinMs }: ElectionTiming): number {
-  return Math.max(heartbeatMs, electionMinMs / (4 / 3));
+/**
+ * Returns the time of a leader's next check of a quiescent group. A pause that could cost the leader its quorum must make that check
+ * late, or it would go unnoticed. The time lies on the timers' grid, so that their rounding does not look like a pause.
+ */
+export function nextQuiescenceCheckAt(timing: ElectionTiming, now: number): number {
+  const grainMs = quiescentTimerGrainMs(timing);
+  const latest = now + timing.electionMinMs - 2 * keepaliveIntervalMs(timing);
+  return Math.round(latest / grainMs) * grainMs;
+}
+
+/** Returns the granularity of timers in a quiescent group. */
+export function quiescentTimerGrainMs(timing: ElectionTiming): number {
+  return keepaliveIntervalMs(timing) / 2;
 }
 
 /** Returns the time between the keepalives of a quiescent group. Several may be lost without causing an election. */

@@ -61,7 +61,7 @@ export class MemberStalls {
       if (stall === null) this.#context.note('info', 'this node is making progress again');
       else this.#context.note('warn', `this node is ${describeStall(stall)}`);
     }
-    // A leader that cannot store entries steps down after `diskStallMs`.
+    // The engine decides whether a leader that cannot store entries steps down.
     if (/* mark: stalled-leader-hands-over */ stall?.work === 'apply' && this.#driver.leads) this.#handOver();
   }
 

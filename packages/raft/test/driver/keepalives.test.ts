@@ -1,19 +1,27 @@
 import type { Clock, MemberKey } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import { Keepalives } from '../../src/driver/keepalives.ts';
+import { nextQuiescenceCheckAt, withTimingDefaults } from '../../src/engine/timing.ts';
 
+const TIMING = withTimingDefaults({});
 const EVERY_MS = 1000 / 6;
 
 /** Returns a quiescent group at time 0. */
 function createQuiescentGroup(): Keepalives {
   const keepalive = { beat() {}, still() {}, confirm() {}, object() {}, heardAt: 0, answeredAt: 0 };
   const clock = { now: () => 0 } as unknown as Clock;
-  const keepalives = new Keepalives(clock, EVERY_MS, 8_000, () => keepalive);
+  const keepalives = new Keepalives(clock, TIMING, 8_000, () => keepalive);
   keepalives.sendTo('b' as MemberKey, 900);
   return keepalives;
 }
 
 describe('a quiescent group', () => {
+  it('is checked by its leader exactly on time, since a delay would count as a pause', () => {
+    const keepalives = createQuiescentGroup();
+    const deadlines = Array.from({ length: 1_000 }, (_, i) => nextQuiescenceCheckAt(TIMING, i * 77.7));
+    expect(deadlines.map((at) => keepalives.wakeTime(at))).toEqual(deadlines);
+  });
+
   it('is never checked before its deadline', () => {
     const keepalives = createQuiescentGroup();
     const early: number[] = [];

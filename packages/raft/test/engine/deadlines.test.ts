@@ -31,28 +31,6 @@ describe('deadlines', () => {
     }
   });
 
-  it('wake a leader whose disk hangs when its stall timeout ends', () => {
-    for (let i = 0; i < 100; i++) {
-      const harness = new EngineHarness({ voters: ['a'] });
-      harness.now = i / 3;
-      harness.step({ type: 'tick' });
-      harness.tick();
-      harness.completeWrite();
-      harness.completeWrite();
-      expect(harness.engine.role).toBe('leader');
-      harness.now += 0.1 + i / 9;
-      harness.step({ type: 'propose', drafts: [] });
-      harness.step({ type: 'propose', drafts: [{ kind: 3, payload: new Uint8Array(1) }] });
-      const stalled = harness.now + TIMING.diskStallMs;
-      while (harness.engine.role === 'leader') {
-        harness.tick();
-        expect(harness.now).toBeLessThanOrEqual(stalled);
-        expect(harness.engine.nextDeadline()).toBeGreaterThan(harness.now);
-      }
-      expect(harness.now).toBe(stalled);
-    }
-  });
-
   it('exist in every role', () => {
     const harness = new EngineHarness();
     for (const role of ['follower', 'pre-candidate'] as const) {

@@ -1,4 +1,5 @@
 import { type Cursor, EntryKind, type Index, type MemberKey, type Term } from '@smalti/core';
+import { memberId } from '@smalti/core/internal';
 import type { PreVote, Vote, VoteReply } from '../messages.ts';
 import { nextStamp, stageEntries } from '../persistence.ts';
 import { isBoundByLease, leaderIsAlive } from '../reads/lease.ts';
@@ -9,15 +10,17 @@ import {
   diskIsStalled,
   emitLogLine,
   isSelfVoter,
+  isVoteStored,
   resetElectionTimer,
   send,
+  type Votes,
 } from '../state/core.ts';
 import { hasQuorum, quorumIsLost, votersOf } from '../state/quorum.ts';
 import { dropBufferedEntries, endSession } from '../sync-session/session-state.ts';
 import { recordClockBounds } from '../time/calendar.ts';
 import { forgetClocks, noteClock } from '../time/group-time.ts';
 import { allowUnloggedDowntime } from '../time/time-jumps.ts';
-import { stepDownBackoffMs } from '../timing.ts';
+import { ballotLifetimeMs, stepDownBackoffMs } from '../timing.ts';
 import { isDoubtful, nodesAskedForVotes, shouldCampaignAsStandIn } from './doubt.ts';
 import { beginMeasuring, noteSuccession } from './slow-leader.ts';
 import { isResponsive, rankSuccessors } from './transfer.ts';
@@ -41,7 +44,7 @@ export function becomeFollower(core: Core, term: Term, leader: MemberKey | null)
     core.transfer = null;
     core.role = 'follower';
     core.leader = leader;
-    core.votes.clear();
+    core.ballot = core.preVotes = null;
     // Entries that a sync session fetched, and those up to the log's base, are committed, so every leader has them.
     const fetched = core.session?.end.index ?? 0;
     core.verified = Math.max(core.commit, core.log.base.index, fetched) as Index;
@@ -70,6 +73,22 @@ export function stepDown(core: Core, why: string, level: 'info' | 'warn' = 'warn
 export function suspend(core: Core, reason: string | null): void {
   core.suspended = reason !== null;
   if (reason !== null && core.role !== 'follower') stepDown(core, reason);
+}
+
+/** Records a member's stall, or its end. This node need not let others campaign first once its own stall is over. */
+export function handleStall(core: Core, member: MemberKey, stalled: boolean): void {
+  if (stalled) {
+    core.stalled.add(member);
+  } else if (core.stalled.delete(member) && member === core.options.self) {
+    const { electionAt } = core;
+    resetElectionTimer(core);
+    core.electionAt = Math.min(core.electionAt, electionAt);
+  }
+}
+
+/** Lets the current election timeout run again from now, which never brings a campaign forward. */
+function restartElectionTimer(core: Core): void {
+  core.electionAt = Math.max(core.electionAt, core.now + core.electionTimeoutMs);
 }
 
 /** Keeps a sole voter from campaigning during its session's install, or else for as long as after a step-down. */
@@ -111,7 +130,9 @@ export function campaign(core: Core): void {
   resetElectionTimer(core);
   const mayLead = isSelfVoter(core) || shouldCampaignAsStandIn(core);
   if (core.suspended || isCampaignPostponed(core)) return;
-  if (!mayLead || core.disk.full || diskIsStalled(core)) {
+  // A candidate's requests wait for its own vote to be stored, so its election has not begun yet.
+  if (core.role === 'candidate' && !isVoteStored(core)) return;
+  if (!mayLead || core.disk.full || diskIsStalled(core) || !isVoteStored(core)) {
     if (core.role !== 'follower') becomeFollower(core, core.term, null);
     core.leader = null;
     return;
@@ -119,11 +140,10 @@ export function campaign(core: Core): void {
   if (core.term + 1 >= Number.MAX_SAFE_INTEGER) return;
   core.role = 'pre-candidate';
   core.leader = null;
-  core.votes.clear();
   forgetReads(core);
-  core.votes.set(core.options.self, isDoubtful(core) ? 'doubtful' : 'granted');
+  core.preVotes = ownVote(core);
   requestVotes(core, { type: 'pre-vote', term: (core.term + 1) as Term, last: core.log.last });
-  countVotes(core);
+  countPreVotes(core, core.preVotes);
 }
 
 /** Starts an election at the leader's request. */
@@ -139,7 +159,7 @@ function startElection(core: Core, transfer = false): void {
   core.term = (core.term + 1) as Term;
   core.vote = core.options.self;
   core.disk.hardDirty = true;
-  core.votes.clear();
+  core.ballot = core.preVotes = null;
   forgetClocks(core);
   resetElectionTimer(core);
   requestVotes(core, { type: 'vote', term: core.term, last: core.log.last, transfer });
@@ -151,12 +171,30 @@ function requestVotes(core: Core, question: PreVote | Vote): void {
   }
 }
 
-/** Counts this node's own vote once it is on disk, like any other vote. */
-export function countOwnVote(core: Core): void {
-  if (core.role !== 'candidate' || core.disk.hardDirty || core.disk.durableSeq < core.disk.hardSeq) return;
-  if (core.votes.has(core.options.self)) return;
-  core.votes.set(core.options.self, isDoubtful(core) ? 'doubtful' : 'granted');
-  countVotes(core);
+function ownVote(core: Core): Votes {
+  return new Map([[core.options.self, isDoubtful(core) ? 'doubtful' : 'granted']]);
+}
+
+/**
+ * Called when the term and vote have reached the disk. The messages of this term leave only now, so the election timeout starts again.
+ * A candidate's own vote counts from now on, like any other vote.
+ */
+export function handleVoteStored(core: Core): void {
+  core.voteStoredAt = core.now;
+  restartElectionTimer(core);
+  if (core.role !== 'candidate') return;
+  const expiresAt = core.now + /* mark: ballot-lifetime */ ballotLifetimeMs(core.options);
+  core.ballot = { votes: ownVote(core), expiresAt };
+  countVotes(core, core.ballot.votes);
+}
+
+/** Returns the votes for this node in the current term, or null if it has no ballot or the ballot has expired. */
+function validVotes({ ballot, now }: Core): Votes | null {
+  return ballot !== null && now < ballot.expiresAt ? ballot.votes : null;
+}
+
+function hasGranted(votes: Votes | null, voter: MemberKey): boolean {
+  return (votes?.get(voter) ?? 'refused') !== 'refused';
 }
 
 /** Returns true if a log that ends at `last` is at least as up to date as ours (Raft §5.4.1). */
@@ -165,10 +203,34 @@ function isUpToDate(core: Core, last: Cursor): boolean {
   return last.term > ours.term || (last.term === ours.term && last.index >= ours.index);
 }
 
+/**
+ * Returns true if the election of this term may still succeed, although `rival` has timed out. A voter with a fast disk would otherwise
+ * depose every candidate that has to wait for a slow one.
+ */
+function isElectionPending(core: Core, rival: MemberKey): boolean {
+  const { vote, options } = core;
+  if (vote === null) return false;
+  if (!isVoteStored(core)) return true;
+  if (vote === options.self) return hasGranted(validVotes(core), rival);
+  return core.now < core.voteStoredAt + options.electionMinMs;
+}
+
+/**
+ * Gives way to a pre-candidate with a lower key, because two pre-votes that cross would split the vote. A node does so once in a term,
+ * or a candidate that cannot win would suppress all others.
+ */
+function yieldTo(core: Core, rival: MemberKey): void {
+  if (rival > core.options.self || core.yieldedIn === core.term) return;
+  core.yieldedIn = core.term;
+  core.preVotes = null;
+  restartElectionTimer(core);
+}
+
 export function handlePreVote(core: Core, from: MemberKey, message: PreVote): void {
-  const isWanted = message.term > core.term && !leaderIsAlive(core);
+  const isWanted = message.term > core.term && !leaderIsAlive(core) && !isElectionPending(core, from);
   const granted = isWanted && isUpToDate(core, message.last);
   if (isWanted && !granted) core.rejectedPreVoteAt = core.now;
+  if (granted) yieldTo(core, from);
   const term = granted ? message.term : core.term;
   send(core, from, { type: 'pre-vote-reply', term, granted, doubtful: isDoubtful(core) });
 }
@@ -184,22 +246,53 @@ export function handleVote(core: Core, from: MemberKey, message: Vote): void {
       core.vote = from;
       core.disk.hardDirty = true;
     }
+    core.preVotes = null;
     resetElectionTimer(core);
   }
   send(core, from, { type: 'vote-reply', term: core.term, granted, doubtful: isDoubtful(core) });
 }
 
+export function handlePreVoteReply(core: Core, from: MemberKey, message: VoteReply): void {
+  const { preVotes } = core;
+  if (preVotes === null || (message.granted && message.term !== core.term + 1)) return;
+  recordAnswer(preVotes, from, message);
+  countPreVotes(core, preVotes);
+}
+
+/** Handles a vote of our own term. It also counts after the candidate has timed out, because a slow voter always answers late. */
 export function handleVoteReply(core: Core, from: MemberKey, message: VoteReply): void {
-  if (message.type === 'vote-reply') noteClock(core, from, message.clock);
-  const wanted = message.type === 'pre-vote-reply' ? 'pre-candidate' : 'candidate';
-  if (core.role !== wanted) return;
-  const asked = wanted === 'pre-candidate' ? core.term + 1 : core.term;
-  if (message.granted && message.term !== asked) return;
+  noteClock(core, from, message.clock);
+  const votes = /* mark: counted-votes */ validVotes(core);
+  if (votes === null) {
+    if (core.ballot !== null && message.granted) warnOfLateVote(core, from);
+    return;
+  }
   // Only a granted vote is certain to answer this election's request.
-  if (message.type === 'vote-reply' && message.granted)
-    recordClockBounds(core, from, message.clock, core.clocks.electionAt);
-  core.votes.set(from, message.granted ? (message.doubtful ? 'doubtful' : 'granted') : 'refused');
-  countVotes(core);
+  if (message.granted) recordClockBounds(core, from, message.clock, core.clocks.electionAt);
+  recordAnswer(votes, from, message);
+  countVotes(core, votes);
+}
+
+function warnOfLateVote(core: Core, from: MemberKey): void {
+  const limitMs = ballotLifetimeMs(core.options);
+  const text =
+    `the vote of ${memberId(from)} took more than ${limitMs} ms, and does not count; ` +
+    "check that node's disk, or raise timing.electionMinMs on all members";
+  emitLogLine(core, 'warn', text);
+}
+
+function recordAnswer(votes: Votes, from: MemberKey, message: VoteReply): void {
+  votes.set(from, message.granted ? (message.doubtful ? 'doubtful' : 'granted') : 'refused');
+}
+
+function countPreVotes(core: Core, preVotes: Votes): void {
+  if (hasWon(core, preVotes)) startElection(core);
+  else if (hasLost(core, preVotes) && validVotes(core) === null) becomeFollower(core, core.term, null);
+}
+
+function countVotes(core: Core, votes: Votes): void {
+  if (hasWon(core, votes)) becomeLeader(core);
+  else if (hasLost(core, votes)) becomeFollower(core, core.term, null);
 }
 
 /**
@@ -207,23 +300,23 @@ export function handleVoteReply(core: Core, from: MemberKey, message: VoteReply)
  * committed entry that one of the nodes in `nodesAskedForVotes` still has. It can miss one that only other nodes have, if a loss of data spans a
  * change of the voters; docs/internals/quorums.md lists those cases.
  */
-function countVotes(core: Core): void {
-  const { configuration } = core.log;
-  const sure = (key: MemberKey): boolean => core.votes.get(key) === 'granted';
-  const any = (key: MemberKey): boolean => sure(key) || core.votes.get(key) === 'doubtful';
-  if (hasQuorum(configuration, sure) || nodesAskedForVotes(core).every(any)) {
-    if (core.role === 'pre-candidate') startElection(core);
-    else becomeLeader(core);
-  } else if (quorumIsLost(configuration, (key) => core.votes.get(key) === 'refused')) {
-    becomeFollower(core, core.term, null);
-  }
+function hasWon(core: Core, votes: Votes): boolean {
+  const isSure = (key: MemberKey): boolean => votes.get(key) === 'granted';
+  return (
+    /* mark: quorum-of-votes */ hasQuorum(core.log.configuration, isSure) ||
+    nodesAskedForVotes(core).every((key) => hasGranted(votes, key))
+  );
+}
+
+function hasLost(core: Core, votes: Votes): boolean {
+  return quorumIsLost(core.log.configuration, (key) => votes.get(key) === 'refused');
 }
 
 function becomeLeader(core: Core): void {
   core.role = 'leader';
   core.leader = core.options.self;
   endSession(core, 'elected');
-  core.votes.clear();
+  core.ballot = core.preVotes = null;
   core.peers.clear();
   core.doubtEnds = null;
   core.transfer = null;

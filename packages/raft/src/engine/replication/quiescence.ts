@@ -1,7 +1,7 @@
 import type { MemberKey } from '@smalti/core';
 import type { Heartbeat } from '../messages.ts';
 import { type Core, resetElectionTimer } from '../state/core.ts';
-import { keepaliveDurationMs, keepaliveTimeoutMs } from '../timing.ts';
+import { keepaliveDurationMs, keepaliveIntervalMs, keepaliveTimeoutMs } from '../timing.ts';
 import type { Progress } from './progress.ts';
 
 /*
@@ -74,7 +74,8 @@ export function recordKeepalive(core: Core, peer: MemberKey, at: number): void {
     if (progress?.isQuiescent && at > progress.lastContactAt) progress.lastContactAt = at;
   } else if (core.role === 'follower' && core.leader === peer && at > core.leaderContactAt) {
     core.leaderContactAt = at;
-    resetElectionTimer(core, at);
+    // Keepalives are rarer than heartbeats. Allow for that, so that an idle group tolerates the same pauses as a busy one.
+    resetElectionTimer(core, at + keepaliveIntervalMs(core.options) - core.options.heartbeatMs);
   }
 }
 

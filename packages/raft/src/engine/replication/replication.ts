@@ -10,7 +10,7 @@ import { isObserver } from '../state/quorum.ts';
 import { handleCatchUpTicket, isBehindLogBase, sendCatchUp } from '../sync-session/catch-up.ts';
 import { recordClockBounds } from '../time/calendar.ts';
 import { advanceTimeReference, forgetClock, isClockRequestDue, noteClock } from '../time/group-time.ts';
-import { quiescenceCheckMs } from '../timing.ts';
+import { nextQuiescenceCheckAt } from '../timing.ts';
 import { advanceCommit } from './commit.ts';
 import { suspendDelays, tryDelayCommit, tryDelaySend } from './observers.ts';
 import { freeInflight, newProgress, noteInflight, type Progress, probeFrom, streamFrom } from './progress.ts';
@@ -269,7 +269,7 @@ export function heartbeatOrQuiesce(core: Core): void {
   const awake = peers.filter(([key, progress]) => !extendQuiescence(core, key, progress));
   // A leader without followers also starts rounds, because its staleness bound comes from them.
   if (awake.length > 0 || peers.length === 0) broadcastHeartbeats(core, awake);
-  else core.heartbeatAt = core.now + quiescenceCheckMs(core.options);
+  else core.heartbeatAt = nextQuiescenceCheckAt(core.options, core.now);
 }
 
 /** Starts a new heartbeat round, which asserts leadership and asks the followers to confirm it. */

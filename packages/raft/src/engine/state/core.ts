@@ -4,7 +4,7 @@ import type { Effect, EngineRole, LogMetadata } from '../io.ts';
 import { EngineLog } from '../log/log.ts';
 import type { Append, Message } from '../messages.ts';
 import type { Progress } from '../replication/progress.ts';
-import { isVoter } from './quorum.ts';
+import { isVoter, votersOf } from './quorum.ts';
 import {
   type Clocks,
   type Freshness,
@@ -78,7 +78,12 @@ export interface PendingWrite {
   readonly at: number;
   /** If this write installs a checkpoint: the committed index that becomes the log's base. Otherwise 0. */
   readonly installs: Index;
+  /** Leader only: the time since which the other voters could have done better than this write, or null. See `step-down.ts`. */
+  outdoneAt: number | null;
 }
+
+/** The answers to a request for votes or pre-votes, including this node's own. */
+export type Votes = Map<MemberKey, 'granted' | 'doubtful' | 'refused'>;
 
 /** A strong read that waits on the leader for a confirming heartbeat round. */
 export interface WaitingRead {
@@ -122,6 +127,8 @@ export interface Core {
   leader: MemberKey | null;
   /** When a follower or candidate campaigns next. */
   electionAt: number;
+  /** The random election timeout that was drawn last. */
+  electionTimeoutMs: number;
   /** When this node last heard from the leader of this term. */
   leaderContactAt: number;
   /** The first term in which a slow message held up heartbeats, and until when that is remembered. */
@@ -158,7 +165,17 @@ export interface Core {
   };
   outbox: { needs: number; to: MemberKey; message: Message }[];
 
-  votes: Map<MemberKey, 'granted' | 'doubtful' | 'refused'>;
+  /**
+   * The votes for this node in the current term, which count until `expiresAt`. The ballot opens when a candidate's own vote is on
+   * disk, and survives only the step to pre-candidate.
+   */
+  ballot: { readonly votes: Votes; readonly expiresAt: number } | null;
+  /** Pre-candidate only: the pre-votes for the next term, or null if this node has abandoned them. They never count as votes. */
+  preVotes: Votes | null;
+  /** When the newest term and vote reached the disk. */
+  voteStoredAt: number;
+  /** The last term in which this node gave way to another pre-candidate, or 0. */
+  yieldedIn: Term;
 
   /** Follower only: our log is known to match the leader's up to here. */
   verified: Index;
@@ -182,6 +199,8 @@ export interface Core {
    */
   termStart: Index;
   heartbeatAt: number;
+  /** When this node, as leader, last found that its process had been paused. */
+  resumedAt: number;
   /** Leader only: when delayed messages are sent to observers, or infinity if there are none. */
   observersAt: number;
   /** Leader only: when to send the commit index on its own, unless an append carries it first. Infinity if the followers already have it. */
@@ -262,6 +281,7 @@ export function newCore(options: EngineOptions, recovered: Recovered, now: numbe
     role: 'follower',
     leader: null,
     electionAt: 0,
+    electionTimeoutMs: 0,
     slowLink: null,
     // With leases on, assume that this node heard from a leader just before the restart, so that it honours that leader's lease.
     leaderContactAt: options.leaseMs > 0 ? now : Number.NEGATIVE_INFINITY,
@@ -282,7 +302,10 @@ export function newCore(options: EngineOptions, recovered: Recovered, now: numbe
       void: 0,
     },
     outbox: [],
-    votes: new Map(),
+    ballot: null,
+    preVotes: null,
+    voteStoredAt: Number.NEGATIVE_INFINITY,
+    yieldedIn: 0 as Term,
     verified: 0 as Index,
     matchedCommit: 0 as Index,
     leaderCommit: 0 as Index,
@@ -294,6 +317,7 @@ export function newCore(options: EngineOptions, recovered: Recovered, now: numbe
     peers: new Map(),
     termStart: 0 as Index,
     heartbeatAt: Number.POSITIVE_INFINITY,
+    resumedAt: Number.NEGATIVE_INFINITY,
     observersAt: Number.POSITIVE_INFINITY,
     commitAt: Number.POSITIVE_INFINITY,
     round: 0,
@@ -368,11 +392,26 @@ export function isSelfVoter(core: Core): boolean {
     .some(({ configuration }) => isVoter(configuration, core.options.self));
 }
 
-/** Picks a random election timeout within the configured range, tripled for a node that is stalled or reluctant to lead. */
+/** Picks a random election timeout within the configured range, tripled for a node that should let others lead. */
 export function resetElectionTimer(core: Core, since = core.now): void {
   const { electionMinMs, electionMaxMs } = core.options;
   const timeoutMs = electionMinMs + core.random.next() * (electionMaxMs - electionMinMs);
-  core.electionAt = since + timeoutMs * (core.reluctant || core.stalled.has(core.options.self) ? 3 : 1);
+  const defers = core.reluctant || (core.stalled.has(core.options.self) && healthyVoterCouldWin(core));
+  core.electionTimeoutMs = timeoutMs * (defers ? 3 : 1);
+  core.electionAt = since + core.electionTimeoutMs;
+}
+
+/** Returns true if a connected voter without a stall could succeed the leader, and no candidate has turned out to lack entries. */
+function healthyVoterCouldWin(core: Core): boolean {
+  if (core.rejectedPreVoteAt > core.leaderContactAt) return false;
+  return votersOf(core.log.configuration).some(
+    (key) => key !== core.leader && core.bonded.has(key) && !core.stalled.has(key),
+  );
+}
+
+/** Returns true if the current term and vote are on disk. */
+export function isVoteStored({ disk }: Core): boolean {
+  return !disk.hardDirty && disk.durableSeq >= disk.hardSeq;
 }
 
 /*

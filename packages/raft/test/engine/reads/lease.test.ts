@@ -14,7 +14,7 @@ import {
   messages,
   messagesTo,
 } from '../support/engine-harness.ts';
-import { runRestartedVoter, runSlowAnswers } from '../support/lease-scenarios.ts';
+import { runPausedLeader, runRestartedVoter, runSlowAnswers } from '../support/lease-scenarios.ts';
 import { TIMING } from '../support/members.ts';
 
 const LEASE = { tune: { leaseMs: 90 } } as const;
@@ -126,9 +126,12 @@ describe('leases (Thesis §6.4.1)', () => {
     expect(cluster.node('a').ready.has(read)).toBe(false);
   });
 
-  it.each([runRestartedVoter, runSlowAnswers])('H9: are not trusted for too long: $name', (story) => {
-    for (let seed = 1; seed <= often(15, 50); seed++) story(seed);
-  });
+  it.each([runPausedLeader, runRestartedVoter, runSlowAnswers])(
+    'H9: are not trusted for too long: $name',
+    (story) => {
+      for (let seed = 1; seed <= often(15, 50); seed++) story(seed);
+    },
+  );
 
   it('never allow a stale read while the clocks run at the same rate', () => {
     const end = 2000 + often(10, 40);

@@ -108,14 +108,11 @@ describe('the leader of an idle group', () => {
     const harness = leader();
     exchangeHeartbeats(harness, ['b', 'c']);
     const last = harness.now;
-    harness.now += TIMING.electionMinMs - 1;
+    harness.tick();
+    harness.now = harness.engine.nextDeadline();
     harness.step({ type: 'keepalive', peer: key('b'), at: last + 50 });
-    harness.step({ type: 'tick' });
-    expect(harness.engine.role).toBe('leader');
-    harness.now = last + 50 + TIMING.electionMinMs;
-    harness.step({ type: 'keepalive', peer: key('b'), at: last + 50 });
-    harness.step({ type: 'tick' });
-    expect(harness.engine.role).toBe('follower');
+    while (harness.engine.role === 'leader') harness.tick();
+    expect(harness.now).toBe(last + 50 + TIMING.electionMinMs);
   });
 
   it('sends heartbeats to a follower that confirms no keepalive, objects, or has a new bond', () => {

@@ -34,6 +34,16 @@ export function runRestartedVoter(seed: number): void {
   readDuringFailover(cluster);
 }
 
+/** Node a is paused until another leader has committed an entry. It then reads during its grace period, cut off from the others. */
+export function runPausedLeader(seed: number): void {
+  const cluster = clusterWithLeader(seed);
+  cluster.isolate('a');
+  cluster.pause('a');
+  cluster.runUntil(() => cluster.node('b').engine.commit > cluster.node('a').engine.commit);
+  cluster.resume('a');
+  readDuringFailover(cluster);
+}
+
 /** Replies to node a take most of an election timeout, and then all messages from a are lost. */
 export function runSlowAnswers(seed: number): void {
   const cluster = clusterWithLeader(seed);

@@ -56,8 +56,8 @@ export const CATCH_UP_BUGS: readonly Bug[] = [
     'silent-while-syncing': {
       what: 'H11: A node starts no election during a sync session, or after one',
       file: 'packages/raft/src/engine/elections/election.ts',
-      find: '  if (!mayLead || core.disk.full || diskIsStalled(core)) {',
-      replace: '  if (core.syncSessionCount > 0 || !mayLead || core.disk.full || diskIsStalled(core)) {',
+      find: '  if (!mayLead ||',
+      replace: '  if (core.syncSessionCount > 0 || !mayLead ||',
     },
   }),
   ...bugsFor(

@@ -37,10 +37,11 @@ export const ELECTION_BUGS: readonly Bug[] = [
     'quorum-of-the-reachable': {
       what: 'H2: A candidate wins with a majority of the nodes that it reaches',
       seed: 4,
-      file: 'packages/raft/src/engine/elections/election.ts',
-      find: '  if (hasQuorum(configuration, sure) || nodesAskedForVotes(core).every(any)) {',
-      replace:
-        "  const granted = [...core.votes.values()].filter((vote) => vote === 'granted').length;\n  if (2 * granted > core.bonded.size + 1 || nodesAskedForVotes(core).every(any)) {",
+      marks: { 'quorum-of-votes': '2 * [...votes.keys()].filter(isSure).length > core.bonded.size + 1' },
+    },
+    'pre-votes-count-as-votes': {
+      what: 'A candidate that has timed out adds a late vote to its pre-votes',
+      marks: { 'counted-votes': '(core.ballot && (core.preVotes ?? validVotes(core)))' },
     },
     'half-is-enough': {
       what: 'H3: A quorum is half of the voters, rounded down',

@@ -239,6 +239,26 @@ export const BUGS: readonly Bug[] = [
       replace: 'core.lease = { since: since + 150,',
     },
   }),
+  ...bugsFor(scenario('lease-scenarios.ts', 'runPausedLeader'), /misses what was committed/, {
+    'pause-extends-the-lease': {
+      what: "H9: A paused leader's grace period extends its lease",
+      file: `${ENGINE_DIR}/reads/lease.ts`,
+      find: 'core.now < lease.since +',
+      replace: 'core.now < Math.max(lease.since, core.resumedAt) +',
+    },
+  }),
+  ...bugsFor('packages/raft/test/engine/elections/step-down.test.ts', /however it is paused/, {
+    'grace-never-ends': {
+      what: 'A leader gets a grace period after a pause of any length',
+      marks: { 'grace-limit': 'Infinity' },
+    },
+  }),
+  ...bugsFor('packages/raft/test/engine/elections/slow-elections.test.ts', /lets its ballot expire/, {
+    'ballot-never-expires': {
+      what: 'A vote counts however late it is, although its voter may have been restored from a copy',
+      marks: { 'ballot-lifetime': 'Infinity' },
+    },
+  }),
   ...bugsFor(scenario('lease-scenarios.ts', 'runRestartedVoter'), /misses what was committed/, {
     'restart-forgets-the-lease': {
       what: 'H9: A voter forgets a lease when it restarts',

@@ -71,10 +71,12 @@ export class LinkPulses {
     for (const [channel, pulse] of this.#activePulses) {
       if (pulse.firstNamed === 0 || pulse.firstNamed > sequence) continue;
       if (!objections.has(channel)) {
-        pulse.answeredAt = now;
+        // After `beatUntil`, the answer may have waited through a long pause of this process.
+        if (now < pulse.beatUntil) pulse.answeredAt = now;
         continue;
       }
-      this.#forget(channel, pulse);
+      this.#activePulses.delete(channel);
+      pulse.still();
       this.#host.objected(channel);
     }
   }
@@ -118,7 +120,9 @@ export class LinkPulses {
     const named: number[] = [];
     for (const [channel, pulse] of this.#activePulses) {
       if (now >= pulse.beatUntil) {
-        this.#forget(channel, pulse);
+        // Keep `answeredAt`, which the group has not read yet if this process was paused.
+        this.#activePulses.delete(channel);
+        pulse.firstNamed = 0;
         continue;
       }
       if (pulse.firstNamed === 0) pulse.firstNamed = sequence;
@@ -128,11 +132,6 @@ export class LinkPulses {
     this.#lastSequence = sequence;
     this.#host.pulse(encode(sequence, named));
     this.#armTimer();
-  }
-
-  #forget(channel: number, pulse: Pulse): void {
-    this.#activePulses.delete(channel);
-    pulse.still();
   }
 }
 
