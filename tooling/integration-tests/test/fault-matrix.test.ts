@@ -2,6 +2,7 @@ import { FIRST_SEED, THOROUGH } from '@smalti/config/thorough';
 import { expect, it } from 'vitest';
 import type { FaultName } from '../src/fault-matrix/faults.ts';
 import { runFault, type Victim } from '../src/fault-matrix/run.ts';
+import { MAX_FAILOVER_MS } from '../src/fault-matrix/slowness.ts';
 
 /*
  * Each test runs whole nodes under a light load, and inflicts one fault on them for 15 virtual minutes. One client starts on a victim, and a
@@ -16,8 +17,6 @@ type Effect =
   | 'offline'
   /** They cannot read their state, so they are stalled or offline, and turn their clients away. */
   | 'no state'
-  /** Each leader steps down, because its writes take longer than `diskStallMs`. */
-  | 'no leader'
   /** They stop with `STORAGE_FAILED`, as docs/reference/errors.md states. Only these rows restart a node. */
   | 'documented stop';
 
@@ -31,12 +30,17 @@ const WITH_PEERS: readonly Victim[] = [...MINORITY, 'all nodes'];
 const ANY_VICTIM: readonly Victim[] = [...WITH_PEERS, 'a sole voter'];
 const ANY_PAGING: readonly Paging[] = ['paged', 'unpaged'];
 
+const SLOW_HOSTS: readonly FaultName[] = [
+  'syncs are slow',
+  'the event loop is busy',
+  'syncs are slow and the event loop is busy',
+];
+
 const MATRIX: readonly Row[] = [
   ['the log hangs', ANY_VICTIM, ANY_PAGING, 'stalled', /stalled.*log/],
   ['the log is slow', ['the leader'], ANY_PAGING, 'none', /next leader because this node's disk is slow/],
   ['the log is slow', ['a follower', 'all nodes', 'a sole voter'], ANY_PAGING, 'none', null],
-  ['the log is very slow', MINORITY, ANY_PAGING, 'stalled', /stalled.*log/],
-  ['the log is very slow', ['all nodes', 'a sole voter'], ANY_PAGING, 'no leader', /stalled.*log/],
+  ['the log is very slow', ANY_VICTIM, ANY_PAGING, 'stalled', /stalled.*log/],
   ['the log is full', ANY_VICTIM, ANY_PAGING, 'stalled', /disk is full|disk space/],
   ['the log fails its reads', ANY_VICTIM, ANY_PAGING, 'documented stop', /read of wal.*must stop/],
 
@@ -51,6 +55,8 @@ const MATRIX: readonly Row[] = [
   ['the links are cut', WITH_PEERS, ANY_PAGING, 'offline', /cannot connect to a peer/],
   ['the link to the leader is cut', ['a follower'], ANY_PAGING, 'offline', /cannot connect to a peer/],
   ['the links are slow', WITH_PEERS, ANY_PAGING, 'none', null],
+
+  ...SLOW_HOSTS.map((fault): Row => [fault, ['all nodes', 'a sole voter'], ANY_PAGING, 'none', null]),
 ];
 
 /** The tests of the default run. */
@@ -63,7 +69,7 @@ const DEFAULT_RUN_TESTS = [
 /** A node is stalled after five seconds. A hand-over and the client's move follow. */
 const GRACE_MS = 10_000;
 const MAX_ELECTIONS = 3;
-/** If every leader has to step down, for its disk or to fetch chunks as a follower, the nodes take turns, at most every 15 seconds. */
+/** If every leader has to step down to fetch chunks as a follower, the nodes take turns, at most every 15 seconds. */
 const MAX_TURNS = 60;
 /** Retries back off, so the end of a fault is not noticed at once. */
 const MAX_RECOVERY_MS = 30_000;
@@ -97,7 +103,7 @@ it.each(TESTS.filter(([title]) => THOROUGH || DEFAULT_RUN_TESTS.includes(title))
     for (const { id, states, troubles, warnings } of affected) {
       const readiness = expect.soft(states, `the readiness of ${id}`);
       if (effect === 'none') readiness.toEqual(['ready']);
-      else if (effect === 'no state' || effect === 'no leader') readiness.not.toContain('ready');
+      else if (effect === 'no state') readiness.not.toContain('ready');
       else if (effect === 'documented stop') readiness.toEqual(['STORAGE_FAILED']);
       else readiness.toEqual([effect]);
       if (report === null) expect.soft(troubles, `the trouble of ${id}`).toEqual([null]);
@@ -109,8 +115,9 @@ it.each(TESTS.filter(([title]) => THOROUGH || DEFAULT_RUN_TESTS.includes(title))
         expect.soft(warnings.join('\n'), `the warnings of ${id}`).not.toContain('is stalled');
     }
     expect.soft(during.falselyStalled, 'healthy nodes that were reported as stalled').toEqual([]);
-    const takeTurns = effect === 'no leader' || (effect === 'no state' && victim === 'all nodes');
-    const maxElections = takeTurns ? MAX_TURNS : victim === 'a follower' ? 0 : MAX_ELECTIONS;
+    const takeTurns = effect === 'no state' && victim === 'all nodes';
+    const keepsLeader = victim === 'a follower' || (!hasHealthyMajority && /slow|busy|hangs/.test(fault));
+    const maxElections = takeTurns ? MAX_TURNS : keepsLeader ? 0 : MAX_ELECTIONS;
     expect.soft(during.elections, 'elections').toBeLessThanOrEqual(maxElections);
 
     if (hasHealthyMajority || effect === 'none') {
@@ -135,5 +142,19 @@ it.each(TESTS.filter(([title]) => THOROUGH || DEFAULT_RUN_TESTS.includes(title))
     expect.soft(after.lostWrites, 'acknowledged writes that a node lacks').toEqual([]);
     expect.soft(after.checkpointError, 'the error of a new checkpoint').toBeNull();
     if (!isPaged) expect.soft(after.unwatchedWrites, 'writes that the watch has missed').toEqual([]);
+  },
+);
+
+it.runIf(THOROUGH).each(SLOW_HOSTS.flatMap((fault) => ANY_PAGING.map((paging) => [fault, paging] as const)))(
+  '%s on all nodes, and the leader is killed, %s',
+  { timeout: 300_000 },
+  async (fault, paging) => {
+    const scenario = { fault, isPaged: paging === 'paged', seed: FIRST_SEED, killsLeader: true };
+    const { during, after } = await runFault({ ...scenario, victim: 'all nodes' });
+    expect.soft(after.restarted, 'restarted nodes').toHaveLength(1);
+    expect.soft(during.elections, 'elections').toBeLessThanOrEqual(MAX_ELECTIONS);
+    expect.soft(during.clientOutageMs, "the client's longest outage").toBeLessThan(MAX_FAILOVER_MS);
+    expect.soft(during.bystanderOutageMs, "the bystander's longest outage").toBeLessThan(MAX_FAILOVER_MS);
+    expect.soft(after).toMatchObject({ alarms: [], lostWrites: [], checkpointError: null });
   },
 );

@@ -29,6 +29,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'restores',
       'schedule-model',
       'scripts',
+      'slow-hosts',
       'stalls',
       'topics',
       'unordered-store',

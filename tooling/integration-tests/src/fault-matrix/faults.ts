@@ -1,5 +1,6 @@
 import type { DiskOperationKind, SimDisk, Simulation } from '@smalti/simulator';
 import type { DiskNode, StoreName } from './disk-node.ts';
+import { MAX_SYNC_MS, MAX_TURN_MS, slowSyncs, slowTurns } from './slowness.ts';
 
 export const FAULT_MS = 15 * 60_000;
 
@@ -28,6 +29,9 @@ export const FAULTS = {
   'the links are cut': cutPeerLinks,
   'the link to the leader is cut': (target) => cutPeerLinks({ ...target, peers: target.peers.slice(0, 1) }),
   'the links are slow': throttlePeerLinks,
+  'syncs are slow': slowHost(MAX_SYNC_MS, 0),
+  'the event loop is busy': slowHost(0, MAX_TURN_MS),
+  'syncs are slow and the event loop is busy': slowHost(MAX_SYNC_MS, MAX_TURN_MS),
 } satisfies Record<string, Fault>;
 
 export type FaultName = keyof typeof FAULTS;
@@ -44,6 +48,22 @@ function delayDisk(store: StoreName, ms: number): Fault {
     };
     return () => {
       disk.latency = latency;
+    };
+  };
+}
+
+/** Makes each sync and each event loop turn take nearly these durations. */
+function slowHost(syncMs: number, turnMs: number): Fault {
+  return ({ sim, victim, hit }) => {
+    const nearly = (ms: number) => (): number => {
+      hit();
+      return sim.random.between(0.9, 1) * ms;
+    };
+    const endSyncs = syncMs > 0 ? slowSyncs(victim, nearly(syncMs)) : null;
+    const endTurns = turnMs > 0 ? slowTurns(sim, victim, nearly(turnMs)) : null;
+    return () => {
+      endSyncs?.();
+      endTurns?.();
     };
   };
 }

@@ -25,6 +25,8 @@ export interface Scenario {
   readonly victim: Victim;
   readonly isPaged: boolean;
   readonly seed: number;
+  /** If true, the leader is killed halfway through the fault, and stays down until its end. */
+  readonly killsLeader?: boolean;
 }
 
 /** Runs one fault from its start until the cluster has had time to heal, and returns what was observed. It judges nothing. */
@@ -103,10 +105,12 @@ class FaultRun {
     const clientNodes = new Set<string | null>();
     const reportedStalled = new Set<string>();
     while (sim.now < endAt) {
-      for (const { status } of this.#nodes)
+      if (this.#scenario.killsLeader && sim.now >= startAt + FAULT_MS / 2) this.#killLeaderOnce();
+      for (const { status } of this.#runningNodes)
         for (const { id, stalled } of status.members) if (stalled) reportedStalled.add(id);
       if (sim.now >= onsetAt) {
         for (const { victim, states, troubles } of records) {
+          if (victim.process === null) continue;
           states.add(readinessOf(victim));
           troubles.add(victim.status.trouble);
         }
@@ -142,7 +146,7 @@ class FaultRun {
   async heal() {
     const [nodes, client] = [this.#nodes, this.#victimClient];
     const healedAt = this.#sim.now;
-    const stopped = nodes.filter(({ failure }) => failure !== null);
+    const stopped = nodes.filter(({ failure, process }) => failure !== null || process === null);
     for (const node of stopped) {
       node.crash();
       await this.#boot(node);
@@ -176,6 +180,15 @@ class FaultRun {
     };
   }
 
+  #killLeaderOnce(): void {
+    if (this.#runningNodes.length < this.#nodes.length) return;
+    this.#nodes.find(({ status }) => status.role === 'leader')?.crash();
+  }
+
+  get #runningNodes(): DiskNode[] {
+    return this.#nodes.filter(({ process }) => process !== null);
+  }
+
   #boot(node: DiskNode): Promise<void> {
     return node.boot(this.#scenario.isPaged ? pagedMachine.signature : undefined);
   }
@@ -189,7 +202,7 @@ class FaultRun {
   }
 
   get #highestTerm(): number {
-    return Math.max(...this.#nodes.map(({ status }) => status.term));
+    return Math.max(...this.#runningNodes.map(({ status }) => status.term));
   }
 
   #sleep(ms: number): Promise<void> {

@@ -51,6 +51,7 @@ import { ringPartition } from './ring-partition.ts';
 import { secondProcess } from './second-process.ts';
 import { shortLeaderPauses } from './short-leader-pauses.ts';
 import { slowDisk } from './slow-disk.ts';
+import { slowElections } from './slow-elections.ts';
 import { slowLeader } from './slow-leader.ts';
 import { slowLink } from './slow-link.ts';
 import { slowMajority } from './slow-majority.ts';
@@ -152,6 +153,7 @@ const SPECIAL_FAULTS: readonly Fault[] = [
   invalidStrategies,
   changedStrategies,
   slowLeader,
+  slowElections,
   ...PAGING_FAULTS,
   formatDeploy,
   damageEverywhere,

@@ -9,6 +9,7 @@ import { faultyStrategy } from '../faults/faulty-strategy.ts';
 import { invalidMessages } from '../faults/invalid-messages.ts';
 import { invalidStrategies } from '../faults/invalid-strategies.ts';
 import { lostReplies } from '../faults/lost-replies.ts';
+import { slowElections } from '../faults/slow-elections.ts';
 import { slowLeader } from '../faults/slow-leader.ts';
 import { drawBounds, drawLimits, expiresLiveSessions } from '../limits/draw.ts';
 import { WORKLOADS } from '../workloads/catalogue.ts';
@@ -150,6 +151,9 @@ const EXCLUSIVE_REPEATS = 3;
 /** The fraction of runs whose links are repeatedly saturated while a node catches up. */
 const CONGESTED_SHARE = 1 / 4;
 
+/** The fraction of runs with a series of elections on slow disks. */
+const SLOW_ELECTIONS_SHARE = 1 / 6;
+
 /** Divides the run into equal periods and plans the fault once in each, at a random time. */
 export function drawRepeated(
   random: SimRandom,
@@ -266,6 +270,9 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
   const crowd = new SimRandom(`crowded ${seed}`);
   const crowded =
     crowd.chance(CONGESTED_SHARE) && !isAlone ? drawRepeated(crowd, congestedLinks, 4, run) : [];
+  const voting = new SimRandom(`slow elections ${seed}`);
+  const lateVotes =
+    voting.chance(SLOW_ELECTIONS_SHARE) && !isAlone ? drawRepeated(voting, slowElections, 1, run) : [];
   const limits = drawLimits(new SimRandom(`limits ${seed}`));
   // For a duplicate command to arrive after its client session has expired, a node must have missed the first response and still be
   // waiting.
@@ -358,6 +365,7 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
     staged,
     exclusive,
     crowded,
+    lateVotes,
     unheard,
     old,
     confused,

@@ -1,0 +1,31 @@
+import { type Bug, bugsFor } from '@smalti/simulation/bug';
+
+async function runSlowest(seed: number): Promise<void> {
+  const { runSlowHosts, SLOWEST_PLAN } = await import('./run.ts');
+  await runSlowHosts({ ...SLOWEST_PLAN, seed });
+}
+
+/** Bugs by which slow hosts take a group down. */
+export const BUGS: readonly Bug[] = [
+  ...bugsFor(runSlowest, /no writes are served/, {
+    'late-votes-are-lost': {
+      what: 'A candidate that has timed out counts no votes',
+      marks: { 'counted-votes': "(core.role === 'candidate' ? validVotes(core) : null)" },
+    },
+    'paused-leader-gets-no-grace': {
+      what: 'A leader blames its followers for the time in which its own process was blocked',
+      symptom: /no writes are served|no node could do better/,
+      marks: { 'grace-start': 'contactAt' },
+    },
+    'hung-leader-stays': {
+      what: 'H29: A leader whose disk hangs never steps down',
+      symptom: /after the leader has a hung disk/,
+      marks: { 'quorum-is-ahead': 'false', 'hung-disk-factor': 'Infinity' },
+    },
+    'steps-down-for-nobody': {
+      what: 'A leader steps down for its disk although the other disks are as slow',
+      symptom: /no writes are served|no node could do better/,
+      marks: { 'quorum-is-ahead': 'true' },
+    },
+  }),
+];
