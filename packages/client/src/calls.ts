@@ -19,6 +19,8 @@ const MAX_FLUSH_IDLE_MS = 2_500;
 const RENEWAL_FAILOVER_SHARE = 1 / 5;
 /** Each node gets this fraction of a renewal's timeout, even if it answers pings. So one renewal moves the client at most twice. */
 const RENEWAL_OVERDUE_SHARE = 1 / 3;
+/** In a slow group, a node gets twice as long as the last write took, up to this fraction. A move would only restart the renewal. */
+const MAX_RENEWAL_OVERDUE_SHARE = 2 / 3;
 /** A node gets at least this long for a renewal, besides the round trip. */
 const MIN_RENEWAL_WAIT_MS = 100;
 /** A write of this size can hold up a renewal on a slow line. */
@@ -139,6 +141,8 @@ export class Calls {
   /** The id of the request that opens a client session on this connection; 0 if there is none. */
   #sessionRequestId = 0;
   #openWriteCount = 0;
+  /** How long the last successful write or renewal took. */
+  #lastWriteMs = 0;
   readonly #writeEnded = new Notifier();
 
   constructor(deps: CallsDeps) {
@@ -184,7 +188,11 @@ export class Calls {
         uploadSince = Math.min(uploadSince, sentAt);
       // A slow upload would never finish if each new renewal restarted it.
       if (spec.kind !== 'renewal' || calledAt > uploadSince) continue;
-      const waitMs = Math.max(timeoutMs * RENEWAL_OVERDUE_SHARE, link.roundTripMs + MIN_RENEWAL_WAIT_MS);
+      const waitMs = Math.max(
+        timeoutMs * RENEWAL_OVERDUE_SHARE,
+        Math.min(2 * this.#lastWriteMs, timeoutMs * MAX_RENEWAL_OVERDUE_SHARE),
+        link.roundTripMs + MIN_RENEWAL_WAIT_MS,
+      );
       if (clock.now() >= Math.max(sentAt, link.slowFrameAt) + waitMs) return true;
     }
     return false;
@@ -440,6 +448,7 @@ export class Calls {
       return true;
     }
     call.lane.progressAt = now;
+    if (spec.kind === 'write' || spec.kind === 'renewal') this.#lastWriteMs = now - call.calledAt;
     this.#markSettled(call);
     call.resolve({ id, answer });
     return true;

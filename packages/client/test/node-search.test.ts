@@ -1,7 +1,7 @@
 import { SmaltiError } from '@smalti/core';
 import { describe, expect, it, vi } from 'vitest';
 import type { LinkOptions } from '../src/link.ts';
-import { toWireFailure } from '../src/protocol/frames.ts';
+import { encodeNodeFrame, toWireFailure } from '../src/protocol/frames.ts';
 import { advance, grantSession, ScriptedNodes } from './scripted-nodes.ts';
 
 const [FIRST, NEXT, LAST] = ['ws://first', 'ws://next', 'ws://last'];
@@ -146,6 +146,22 @@ describe('a renewal on a node that answers only pings', () => {
       { resumeSession: new Uint8Array(32) },
       { write: { sequence: 1, first: false } },
     ]);
+  });
+
+  it.each([
+    [1_400, 2_800],
+    [2_500, 4_000],
+  ])('waits longer if the last write took %i ms', async (writeMs, waitMs) => {
+    const nodes = await watching();
+    void call(nodes, 'write', 10_000);
+    await advance(writeMs);
+    const id = nodes.requests.find(({ write }) => write != null)?.id ?? 0;
+    nodes.sockets[0]?.received(encodeNodeFrame({ replies: [{ id, answer: {} }], online: true }).slice());
+    void call(nodes, 'renewal', 6_000);
+    await advance(waitMs - 10);
+    expect(nodes.sockets).toHaveLength(1);
+    await advance(300);
+    expect(nodes.connection.link.url).toBe(NEXT);
   });
 
   it.each(['hangs too', 'is a black hole'])('is answered in time if the next node %s', async (fault) => {
