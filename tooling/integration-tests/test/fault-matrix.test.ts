@@ -17,6 +17,8 @@ type Effect =
   | 'offline'
   /** They cannot read their state, so they are stalled or offline, and turn their clients away. */
   | 'no state'
+  /** They are stalled during each write, and may serve in between. A vote takes too long to count. */
+  | 'unsteady'
   /** They stop with `STORAGE_FAILED`, as docs/reference/errors.md states. Only these rows restart a node. */
   | 'documented stop';
 
@@ -40,7 +42,8 @@ const MATRIX: readonly Row[] = [
   ['the log hangs', ANY_VICTIM, ANY_PAGING, 'stalled', /stalled.*log/],
   ['the log is slow', ['the leader'], ANY_PAGING, 'none', /next leader because this node's disk is slow/],
   ['the log is slow', ['a follower', 'all nodes', 'a sole voter'], ANY_PAGING, 'none', null],
-  ['the log is very slow', ANY_VICTIM, ANY_PAGING, 'stalled', /stalled.*log/],
+  ['the log is very slow', MINORITY, ANY_PAGING, 'stalled', /stalled.*log/],
+  ['the log is very slow', ['all nodes', 'a sole voter'], ANY_PAGING, 'unsteady', /stalled.*log/],
   ['the log is full', ANY_VICTIM, ANY_PAGING, 'stalled', /disk is full|disk space/],
   ['the log fails its reads', ANY_VICTIM, ANY_PAGING, 'documented stop', /read of wal.*must stop/],
 
@@ -69,7 +72,7 @@ const DEFAULT_RUN_TESTS = [
 /** A node is stalled after five seconds. A hand-over and the client's move follow. */
 const GRACE_MS = 10_000;
 const MAX_ELECTIONS = 3;
-/** If every leader has to step down to fetch chunks as a follower, the nodes take turns, at most every 15 seconds. */
+/** If every leader has to step down to fetch chunks as a follower, or no vote arrives in time, the nodes take turns, at most every 15 seconds. */
 const MAX_TURNS = 60;
 /** Retries back off, so the end of a fault is not noticed at once. */
 const MAX_RECOVERY_MS = 30_000;
@@ -103,6 +106,7 @@ it.each(TESTS.filter(([title]) => THOROUGH || DEFAULT_RUN_TESTS.includes(title))
     for (const { id, states, troubles, warnings } of affected) {
       const readiness = expect.soft(states, `the readiness of ${id}`);
       if (effect === 'none') readiness.toEqual(['ready']);
+      else if (effect === 'unsteady') readiness.toContain('stalled');
       else if (effect === 'no state') readiness.not.toContain('ready');
       else if (effect === 'documented stop') readiness.toEqual(['STORAGE_FAILED']);
       else readiness.toEqual([effect]);
@@ -115,7 +119,7 @@ it.each(TESTS.filter(([title]) => THOROUGH || DEFAULT_RUN_TESTS.includes(title))
         expect.soft(warnings.join('\n'), `the warnings of ${id}`).not.toContain('is stalled');
     }
     expect.soft(during.falselyStalled, 'healthy nodes that were reported as stalled').toEqual([]);
-    const takeTurns = effect === 'no state' && victim === 'all nodes';
+    const takeTurns = (effect === 'no state' || effect === 'unsteady') && victim === 'all nodes';
     const keepsLeader = victim === 'a follower' || (!hasHealthyMajority && /slow|busy|hangs/.test(fault));
     const maxElections = takeTurns ? MAX_TURNS : keepsLeader ? 0 : MAX_ELECTIONS;
     expect.soft(during.elections, 'elections').toBeLessThanOrEqual(maxElections);
@@ -132,7 +136,8 @@ it.each(TESTS.filter(([title]) => THOROUGH || DEFAULT_RUN_TESTS.includes(title))
     if (hasHealthyMajority)
       expect.soft(during.clientUsedVictim, 'the client uses the victim').toBe(effect === 'none');
     const isTurnedAway = !hasHealthyMajority && (effect === 'no state' || effect === 'documented stop');
-    if (!isTurnedAway) expect.soft(during.clientNodes, 'the nodes that the client uses').toHaveLength(1);
+    if (!isTurnedAway && !takeTurns)
+      expect.soft(during.clientNodes, 'the nodes that the client uses').toHaveLength(1);
 
     expect
       .soft(after.restarted, 'restarted nodes')

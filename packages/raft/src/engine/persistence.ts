@@ -167,6 +167,7 @@ export function completeWrite(core: Core, seq: number): boolean {
     const write = disk.pending.shift();
     invariant(write !== undefined, `write ${seq} is in flight`);
     disk.durableSeq = write.seq;
+    disk.lastWriteMs = core.now - write.at;
     const vouched = Math.min(write.last, write.provesDurableThrough) as Index;
     if (vouched > disk.durable) disk.durable = vouched;
     if (write.last > 0) disk.full = false;

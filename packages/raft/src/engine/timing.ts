@@ -73,6 +73,14 @@ export function ballotLifetimeMs({ electionMaxMs }: ElectionTiming): number {
   return 3 * electionMaxMs;
 }
 
+/**
+ * Returns how long a leader waits for its successor, which must store the end of the log and a vote first. That takes up to four
+ * writes. If the leader appended entries meanwhile, the successor would depose it, and then lose the election.
+ */
+export function transferLimitMs(timing: ElectionTiming, writeMs: number): number {
+  return Math.min(Math.max(timing.electionMinMs, 4 * writeMs), ballotLifetimeMs(timing));
+}
+
 /** Returns the longest time for which a paused leader keeps leading after its last contact with a quorum. */
 export function maxQuorumSilenceMs({ electionMinMs, electionMaxMs }: ElectionTiming): number {
   return electionMinMs + electionMaxMs;

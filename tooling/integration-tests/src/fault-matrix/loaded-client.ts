@@ -57,9 +57,9 @@ export class LoadedClient {
       await this.#client.start(nodes, this.#isPaged ? { machine: pagedMachine } : {});
   }
 
-  async lockAndWatch(): Promise<void> {
+  async lockAndWatch(options: { readonly ttlMs?: number }): Promise<void> {
     const api = this.#api as SmaltiClient;
-    const { signal } = await api.lock('lock').acquire();
+    const { signal } = await api.lock('lock', options).acquire();
     signal.addEventListener('abort', () => {
       this.hasLostLock = true;
     });

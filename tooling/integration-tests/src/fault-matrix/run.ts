@@ -70,7 +70,7 @@ class FaultRun {
   }
 
   async start(): Promise<void> {
-    const { victim, isPaged } = this.#scenario;
+    const { victim, isPaged, fault } = this.#scenario;
     const nodes = this.#nodes;
     for (const node of nodes) await this.#boot(node);
     await this.#sleep(15_000);
@@ -80,7 +80,9 @@ class FaultRun {
     const ids = nodes.map(({ id }) => id);
     await this.#victimClient.connect(this.#victims[0]?.id as string, ids);
     await this.#healthyClient.connect(ids.at(-1) as string, ids);
-    if (!isPaged) await this.#victimClient.lockAndWatch();
+    // A lock's TTL must cover two writes, and the write that begins a log segment takes several syncs.
+    const lockOptions = fault.startsWith('syncs are slow') ? { ttlMs: 30_000 } : {};
+    if (!isPaged) await this.#victimClient.lockAndWatch(lockOptions);
     this.#victimClient.keepWriting();
     this.#healthyClient.keepWriting();
     await this.#sleep(WARM_UP_MS + this.#sim.random.between(0, 10_000));

@@ -2,6 +2,7 @@ import type { SmaltiClient } from '@smalti/client/internal';
 import { SimRandom, type Simulation } from '@smalti/simulator';
 import { TestHosts } from 'smalti/internal';
 import { DiskNode } from '../fault-matrix/disk-node.ts';
+import { readKeys } from '../fault-matrix/loaded-client.ts';
 import { MAX_FAILOVER_MS, MAX_SYNC_MS, MAX_TURN_MS, slowSyncs, slowTurns } from '../fault-matrix/slowness.ts';
 
 /*
@@ -182,7 +183,10 @@ class SlowRun {
   async #checkWritesAreKept(): Promise<void> {
     for (const node of this.#working) {
       const missing = new Set(this.#acknowledgedKeys);
-      for await (const [key] of rowsOf(node).entries()) missing.delete(key);
+      const keys = await readKeys(node.process?.api, false).catch((error) =>
+        this.#fail(`${node.id}: ${error}`),
+      );
+      for (const key of keys) missing.delete(key);
       if (missing.size > 0) this.#fail(`${node.id} lacks the acknowledged writes ${[...missing].join(', ')}`);
     }
   }

@@ -159,6 +159,7 @@ function startElection(core: Core, transfer = false): void {
   core.term = (core.term + 1) as Term;
   core.vote = core.options.self;
   core.disk.hardDirty = true;
+  core.supporters = new Set(nodesAskedForVotes(core).filter((key) => hasGranted(core.preVotes, key)));
   core.ballot = core.preVotes = null;
   forgetClocks(core);
   resetElectionTimer(core);
@@ -204,15 +205,16 @@ function isUpToDate(core: Core, last: Cursor): boolean {
 }
 
 /**
- * Returns true if the election of this term may still succeed, although `rival` has timed out. A voter with a fast disk would otherwise
- * depose every candidate that has to wait for a slow one.
+ * Returns true if the election of this term may still succeed, although another node has timed out. A slow vote would otherwise
+ * always arrive after the next term has begun.
  */
-function isElectionPending(core: Core, rival: MemberKey): boolean {
+function isElectionPending(core: Core): boolean {
   const { vote, options } = core;
   if (vote === null) return false;
   if (!isVoteStored(core)) return true;
-  if (vote === options.self) return hasGranted(validVotes(core), rival);
-  return core.now < core.voteStoredAt + options.electionMinMs;
+  if (vote !== options.self) return core.now < core.voteStoredAt + options.electionMinMs;
+  const votes = validVotes(core);
+  return votes !== null && [...core.supporters].some((key) => core.bonded.has(key) && !votes.has(key));
 }
 
 /**
@@ -227,9 +229,11 @@ function yieldTo(core: Core, rival: MemberKey): void {
 }
 
 export function handlePreVote(core: Core, from: MemberKey, message: PreVote): void {
-  const isWanted = message.term > core.term && !leaderIsAlive(core) && !isElectionPending(core, from);
-  const granted = isWanted && isUpToDate(core, message.last);
-  if (isWanted && !granted) core.rejectedPreVoteAt = core.now;
+  const isWanted = message.term > core.term && !leaderIsAlive(core) && !isElectionPending(core);
+  const isEligible = isUpToDate(core, message.last);
+  // A hung disk could not store the vote, and the candidate would wait for it.
+  const granted = isWanted && isEligible && !diskIsStalled(core);
+  if (isWanted && !isEligible) core.rejectedPreVoteAt = core.now;
   if (granted) yieldTo(core, from);
   const term = granted ? message.term : core.term;
   send(core, from, { type: 'pre-vote-reply', term, granted, doubtful: isDoubtful(core) });
@@ -254,6 +258,7 @@ export function handleVote(core: Core, from: MemberKey, message: Vote): void {
 
 export function handlePreVoteReply(core: Core, from: MemberKey, message: VoteReply): void {
   const { preVotes } = core;
+  if (message.granted && message.term === core.term) core.supporters.add(from);
   if (preVotes === null || (message.granted && message.term !== core.term + 1)) return;
   recordAnswer(preVotes, from, message);
   countPreVotes(core, preVotes);

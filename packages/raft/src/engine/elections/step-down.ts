@@ -10,6 +10,8 @@ import { isHealthy, isResponsive, rankSuccessors } from './transfer.ts';
 
 /** The other voters must have done better for this share of `diskStallMs`, because disks that hang together never resume at the same instant. */
 const MIN_ADVANTAGE_SHARE = 3 / 4;
+/** A failover takes about as long as this many writes of the other voters, so a shorter delay does not justify one. */
+const FAILOVER_WRITES = 6;
 /** A write that has been pending for this multiple of `diskStallMs` counts as hung. */
 const HUNG_DISK_FACTOR = 5;
 
@@ -41,13 +43,14 @@ export function othersStoreBetter(core: Core): boolean {
     );
   const isAhead = (key: MemberKey): boolean => (core.peers.get(key)?.match ?? 0) > disk.durable;
   const advantageMs = MIN_ADVANTAGE_SHARE * options.diskStallMs;
-  const isHung =
-    now + advantageMs >= write.at + /* mark: hung-disk-factor */ HUNG_DISK_FACTOR * options.diskStallMs;
+  const hungAt = write.at + /* mark: hung-disk-factor */ HUNG_DISK_FACTOR * options.diskStallMs;
   // A follower that needs entries from the hung disk never gets ahead, and may report a stall. A voter that is ahead can supply them.
   const hasSupplier = (): boolean => rankSuccessors(core, isAhead).length > 0;
   const doBetter =
     /* mark: quorum-is-ahead */ othersAreQuorum(isAhead) ||
-    (isHung && othersAreQuorum((key) => isHealthy(core, key) || hasSupplier()));
+    (now + advantageMs >= hungAt && othersAreQuorum((key) => isHealthy(core, key) || hasSupplier()));
   write.outdoneAt = doBetter ? (write.outdoneAt ?? now) : null;
-  return write.outdoneAt !== null && now >= write.outdoneAt + advantageMs && diskIsStalled(core);
+  if (write.outdoneAt === null || !diskIsStalled(core)) return false;
+  const worthwhileAt = write.at + FAILOVER_WRITES * (write.outdoneAt - write.at);
+  return now >= Math.max(write.outdoneAt + advantageMs, Math.min(worthwhileAt, hungAt));
 }

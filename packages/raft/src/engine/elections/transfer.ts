@@ -3,10 +3,11 @@ import { keyOf } from '@smalti/core/internal';
 import { matchesKeyOrId } from '../membership/membership.ts';
 import { endLease } from '../reads/lease.ts';
 import { type Core, emitLogLine, isSelfVoter, send } from '../state/core.ts';
+import { transferLimitMs } from '../timing.ts';
 
 /*
  * Leadership transfer (Thesis §3.10). The leader stops accepting proposals, waits until the successor has the leader's whole log, and
- * asks the successor to campaign immediately. If that takes longer than an election timeout, the leader abandons the transfer.
+ * asks the successor to campaign immediately. If that takes longer than `transferLimitMs`, the leader abandons the transfer.
  */
 
 /** Returns true if the member is this node, or is connected and has answered within the minimum election timeout. */
@@ -74,7 +75,8 @@ export function beginTransfer(
       ? 'no other voter is up to date enough to lead'
       : `${to} is unreachable or too far behind`;
   }
-  core.transfer = { to: best, until: core.now + core.options.electionMinMs, isTimeoutNowSent: false };
+  const until = core.now + transferLimitMs(core.options, core.disk.lastWriteMs);
+  core.transfer = { to: best, until, isTimeoutNowSent: false };
   emitLogLine(core, 'info', `transferring leadership to ${best}`);
   advanceTransfer(core);
   return null;

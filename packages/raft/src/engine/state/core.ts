@@ -151,6 +151,8 @@ export interface Core {
     /** Entries up to here are on disk. */
     durable: Index;
     durableSeq: number;
+    /** How long the last completed write took. */
+    lastWriteMs: number;
     /** The sequence number of the write that holds the newest term and vote. No message is sent before that write is on disk. */
     hardSeq: number;
     hardDirty: boolean;
@@ -172,6 +174,8 @@ export interface Core {
   ballot: { readonly votes: Votes; readonly expiresAt: number } | null;
   /** Pre-candidate only: the pre-votes for the next term, or null if this node has abandoned them. They never count as votes. */
   preVotes: Votes | null;
+  /** The voters that granted the pre-vote for this node's latest election. They were alive then, so their votes are worth waiting for. */
+  supporters: Set<MemberKey>;
   /** When the newest term and vote reached the disk. */
   voteStoredAt: number;
   /** The last term in which this node gave way to another pre-candidate, or 0. */
@@ -293,6 +297,7 @@ export function newCore(options: EngineOptions, recovered: Recovered, now: numbe
       pending: [],
       durable: shape.last.index,
       durableSeq: 0,
+      lastWriteMs: 0,
       hardSeq: 0,
       hardDirty: false,
       softDirty: false,
@@ -304,6 +309,7 @@ export function newCore(options: EngineOptions, recovered: Recovered, now: numbe
     outbox: [],
     ballot: null,
     preVotes: null,
+    supporters: new Set(),
     voteStoredAt: Number.NEGATIVE_INFINITY,
     yieldedIn: 0 as Term,
     verified: 0 as Index,

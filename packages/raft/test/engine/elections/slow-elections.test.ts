@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Input } from '../../../src/engine/io.ts';
 import type { Message } from '../../../src/engine/messages.ts';
 import { Cluster } from '../support/cluster.ts';
-import { at, EngineHarness, heartbeat, messages } from '../support/engine-harness.ts';
+import { append, at, EngineHarness, heartbeat, messages } from '../support/engine-harness.ts';
 import { key, TIMING } from '../support/members.ts';
 
 const { electionMinMs, electionMaxMs } = TIMING;
@@ -84,6 +84,16 @@ describe('while its vote is not stored', () => {
   });
 });
 
+it('a voter grants no pre-vote while its disk hangs', () => {
+  const harness = new EngineHarness({ term: 2 });
+  const ask = () => messages(harness.receive('c', preVoteRequest(3, at(2, 2)), 'slow'));
+  harness.receive('b', append(2, at(1, 1), [2]), 'slow');
+  harness.advanceBy(TIMING.diskStallMs);
+  expect(ask()).toMatchObject([{ granted: false }]);
+  harness.completeAllWrites();
+  expect(ask()).toMatchObject([{ granted: true }]);
+});
+
 describe('a candidate that has timed out', () => {
   it('wins its term with a late vote, even after its pre-vote was refused', () => {
     const { harness } = timedOutCandidate();
@@ -154,12 +164,19 @@ describe('a candidate that has timed out', () => {
     });
   });
 
-  it('refuses the pre-vote of its own voter until the ballot expires', () => {
-    const { harness, askedAt } = timedOutCandidate();
-    expect(messages(harness.receive('b', preVoteRequest(3)))).toMatchObject([{ granted: false }]);
-    expect(messages(harness.receive('e', preVoteRequest(3)))).toMatchObject([{ granted: true }]);
-    harness.now = askedAt + 3 * electionMaxMs;
-    expect(messages(harness.receive('b', preVoteRequest(3)))).toContainEqual(preVote(3));
+  it.each<[string, (harness: EngineHarness) => unknown]>([
+    ['has answered', (harness) => harness.receive('d', vote(2, { granted: false }))],
+    ['has disconnected', (harness) => harness.step({ type: 'unbonded', peer: key('d') })],
+    ['is too late', (harness) => harness.advanceBy(3 * electionMaxMs)],
+  ])('refuses pre-votes until each voter that granted its own %s', (_, endWait) => {
+    const { harness } = timedOutCandidate();
+    const ask = () => messages(harness.receive('b', preVoteRequest(3)));
+    expect(ask()).toMatchObject([{ granted: false }]);
+    harness.receive('d', preVote(2));
+    harness.receive('c', vote(2, { granted: false }));
+    expect(ask()).toMatchObject([{ granted: false }]);
+    endWait(harness);
+    expect(ask()).toMatchObject([{ granted: true }]);
   });
 });
 
@@ -228,5 +245,14 @@ it.each([
     for (const name of ['a', 'b']) cluster.crash(name);
     cluster.run(15 * electionMaxMs);
     expect(cluster.leader?.engine.view, `seed ${seed}`).toMatchObject({ term: 3, commit: 3 });
+  }
+});
+
+it('three slow voters that are all up elect a leader in one term', () => {
+  for (let seed = 1; seed <= 30; seed++) {
+    const cluster = new Cluster({ seed });
+    for (const { disk } of cluster.liveNodes) disk.delayMs = 1.5 * electionMaxMs;
+    cluster.run(15 * electionMaxMs);
+    expect(cluster.leader?.engine.term, `seed ${seed}`).toBe(2);
   }
 });

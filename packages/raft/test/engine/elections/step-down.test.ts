@@ -26,12 +26,12 @@ describe('a leader whose disk hangs', () => {
     for (const name of stalled) harness.step({ type: 'stall', member: key(name), stalled: true });
     harness.step({ type: 'propose', drafts: [{ kind: 3, payload: new Uint8Array(1) }] });
     while (harness.now < startAt + 20 * diskStallMs) {
+      for (const [name, ms] of Object.entries(storesAfterMs))
+        if (ms !== null) harness.receive(name, ack(2, harness.now >= startAt + ms ? 3 : 2), 'slow');
       harness.tick();
       expect(harness.engine.nextDeadline()).toBeGreaterThan(harness.now);
       if (harness.engine.role !== 'leader')
         return Math.round((4 * (harness.now - startAt)) / diskStallMs) / 4;
-      for (const [name, ms] of Object.entries(storesAfterMs))
-        if (ms !== null) harness.receive(name, ack(2, harness.now >= startAt + ms ? 3 : 2), 'slow');
     }
     return NEVER;
   }
@@ -41,8 +41,14 @@ describe('a leader whose disk hangs', () => {
     expect(stepsDownAfter({ b: 0, c: 0 }, ['c'])).toBe(1);
   });
 
-  it('waits until the others have been ahead for a while', () => {
-    expect(stepsDownAfter({ b: 2 * diskStallMs - 1, c: 0 })).toBe(2.75);
+  it('waits for as long as a failover would take among slow voters', () => {
+    expect(stepsDownAfter({ b: diskStallMs / 2 - 1, c: 0 })).toBe(3);
+    expect(stepsDownAfter({ b: 2 * diskStallMs, c: 0 })).toBe(5);
+  });
+
+  it('waits until the others have been ahead for a while after a shared hang', () => {
+    const hangMs = 8 * diskStallMs - 1;
+    expect(stepsDownAfter({ b: hangMs, c: hangMs }, ['a', 'b', 'c'])).toBeCloseTo(8.75, 0);
   });
 
   it('steps down after five times diskStallMs if the others may need its entries', () => {
@@ -57,6 +63,24 @@ describe('a leader whose disk hangs', () => {
     expect(stepsDownAfter({ b: 0, c: null })).toBe(NEVER);
     expect(stepsDownAfter({ b: NEVER, c: NEVER }, ['c'])).toBe(NEVER);
   });
+});
+
+it.each([
+  [0, electionMinMs],
+  [80, 320],
+])('a leader whose last write took %i ms waits %i ms for its successor', (writeMs, waitMs) => {
+  const harness = leader();
+  const propose = () => harness.step({ type: 'propose', drafts: [{ kind: 3, payload: new Uint8Array(1) }] });
+  propose();
+  harness.now += writeMs;
+  harness.completeAllWrites();
+  const startAt = harness.now;
+  harness.step({ type: 'transfer', to: 'b' });
+  while (propose().some(({ type }) => type === 'refused')) {
+    harness.receive('c', ack(2, 3));
+    harness.tick();
+  }
+  expect(harness.now - startAt).toBeCloseTo(waitMs);
 });
 
 describe('a leader without answers', () => {
