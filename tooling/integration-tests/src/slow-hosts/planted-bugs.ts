@@ -12,11 +12,6 @@ export const BUGS: readonly Bug[] = [
       what: 'A candidate that has timed out counts no votes',
       marks: { 'counted-votes': "(core.role === 'candidate' ? validVotes(core) : null)" },
     },
-    'paused-leader-gets-no-grace': {
-      what: 'A leader blames its followers for the time in which its own process was blocked',
-      symptom: /no writes are served|no node could do better/,
-      marks: { 'grace-start': 'contactAt' },
-    },
     'hung-leader-stays': {
       what: 'H29: A leader whose disk hangs never steps down',
       symptom: /after the leader has a hung disk/,

@@ -89,7 +89,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/slow-leader',
     'raft/marker-policy:MIN_LOG_SHARE',
     'raft/policy-runner:STABLE_INTERVAL_FACTOR',
-    'raft/keepalives',
+    'raft/step-down',
     'snapshot-sync/lease-keeper:RENEWALS_PER_LEASE',
     'snapshot-sync/missing-chunks:UNSYNCED_SHARE',
     'snapshot-sync/reports',

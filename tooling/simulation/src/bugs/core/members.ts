@@ -91,20 +91,17 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
     {
       'elected-by-the-new-voters': {
         what: 'H4: During a change of voters, the new voters alone elect',
-        file: 'packages/raft/src/engine/elections/election.ts',
-        find: '  if (hasQuorum(configuration, sure) || nodesAskedForVotes(core).every(any)) {',
-        replace:
-          '  if (hasQuorum({ ...configuration, outgoing: [] }, sure) || nodesAskedForVotes(core).every(any)) {',
+        marks: { 'quorum-of-votes': 'hasQuorum({ ...core.log.configuration, outgoing: [] }, isSure)' },
       },
     },
   ),
   ...bugsFor('packages/raft/test/scenarios/scenarios.test.ts', /confchange-joint-crash\.txt/, {
     'elected-by-the-old-voters': {
       what: 'H4: During a change of voters, the old voters alone elect',
-      file: 'packages/raft/src/engine/elections/election.ts',
-      find: '  if (hasQuorum(configuration, sure) || nodesAskedForVotes(core).every(any)) {',
-      replace:
-        '  const old = { ...configuration, voters: configuration.outgoing, outgoing: [] };\n  if (hasQuorum(old.voters.length > 0 ? old : configuration, sure) || nodesAskedForVotes(core).every(any)) {',
+      marks: {
+        'quorum-of-votes':
+          '(({ voters, outgoing }) => hasQuorum({ voters: outgoing.length > 0 ? outgoing : voters, outgoing: [], learners: [] }, isSure))(core.log.configuration)',
+      },
     },
   }),
   ...bugsFor(

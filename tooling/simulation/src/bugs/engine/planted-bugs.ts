@@ -248,6 +248,11 @@ export const BUGS: readonly Bug[] = [
     },
   }),
   ...bugsFor('packages/raft/test/engine/elections/step-down.test.ts', /however it is paused/, {
+    'paused-leader-gets-no-grace': {
+      what: 'A leader blames its followers for the time in which its own process was paused',
+      symptom: /gets a grace period only after a pause/,
+      marks: { 'grace-start': 'contactAt' },
+    },
     'grace-never-ends': {
       what: 'A leader gets a grace period after a pause of any length',
       marks: { 'grace-limit': 'Infinity' },
