@@ -1,9 +1,14 @@
 // A namespace import, because Node.js has zstd only since 22.15.
 import * as zlib from 'node:zlib';
 import type { CompressionCodec, Compressor, CompressorCallback, Scheduler } from '@smalti/core';
+import { type CallArguments, callInPool } from './threads/system-calls.ts';
+import { ThreadClaim } from './threads/thread-claim.ts';
 
-/** The maximum number of jobs in the thread pool. The pool has four threads by default, and the log's writes must not wait for one. */
+/** The maximum number of jobs in the thread pool. The pool has four threads by default, and the application needs them too. */
 const MAX_RUNNING_JOBS = 2;
+/** A job is overdue after this time, plus the time that its input takes at the slowest expected rate. */
+const MAX_POOL_WAIT_MS = 100;
+const MIN_BYTES_PER_MS = 10_000;
 /** The bounds of an output buffer. zlib returns to the main thread whenever one is full. */
 const MIN_OUTPUT_BYTES = 1024;
 const MAX_OUTPUT_BYTES = 2 * 1024 * 1024;
@@ -11,7 +16,7 @@ const MAX_OUTPUT_BYTES = 2 * 1024 * 1024;
 const MAX_WINDOW_LOG = 23;
 const NO_BYTES = new Uint8Array(0);
 
-type Callback = (error: Error | null, bytes?: Uint8Array) => void;
+type Callback = (error: Error | null | undefined, bytes?: Uint8Array) => void;
 
 /** The methods may throw, and never call `done` synchronously. */
 interface Format {
@@ -28,22 +33,64 @@ const limitsFor = (maxBytes: number) => ({
   maxOutputLength: Math.max(1, maxBytes),
 });
 
+let overdueJobCount = 0;
+let threadClaim: ThreadClaim | undefined;
+
+/**
+ * Runs a job in the thread pool. If the application has filled the pool, a catch-up would advance by one message for each wait, and time
+ * out. So an overdue job is repeated on a thread, and later jobs go there until the pool has finished it.
+ */
+function runZlib(args: CallArguments<'zlib'>, done: Callback): void {
+  let isDone = false;
+  const finish: Callback = (error, bytes) => {
+    if (isDone) return;
+    isDone = true;
+    done(error, bytes);
+  };
+  const runOnThread = (): void => {
+    threadClaim ??= new ThreadClaim(null, true);
+    threadClaim.call('zlib', args, finish);
+  };
+  if (overdueJobCount > 0) {
+    runOnThread();
+    return;
+  }
+  let isOverdue = false;
+  const checkOverdue = (): void => {
+    if (isDone) return;
+    isOverdue = true;
+    overdueJobCount += 1;
+    runOnThread();
+  };
+  // After a long turn of the event loop, timers fire before a finished job is reported.
+  const timer = setTimeout(
+    () => setImmediate(checkOverdue),
+    MAX_POOL_WAIT_MS + args[1].length / MIN_BYTES_PER_MS,
+  );
+  callInPool('zlib', args, (error, bytes) => {
+    clearTimeout(timer);
+    if (isOverdue) overdueJobCount -= 1;
+    finish(error, bytes);
+  });
+}
+
 // The gzip container has a CRC-32. The Adler-32 of zlib's own container misses some flipped bits in repetitive records.
 const DEFLATE: Format = {
-  compress: (bytes, done) => zlib.gzip(bytes, { level: 1, chunkSize: chunkSizeFor(bytes.length) }, done),
-  decompress: (bytes, maxBytes, done) => zlib.gunzip(bytes, limitsFor(maxBytes), done),
+  compress: (bytes, done) =>
+    runZlib(['gzip', bytes, { level: 1, chunkSize: chunkSizeFor(bytes.length) }], done),
+  decompress: (bytes, maxBytes, done) => runZlib(['gunzip', bytes, limitsFor(maxBytes)], done),
 };
 
 const ZSTD: Format = {
   compress(bytes, done) {
     const { ZSTD_c_compressionLevel, ZSTD_c_checksumFlag } = zlib.constants;
     const params = { [ZSTD_c_compressionLevel]: 1, [ZSTD_c_checksumFlag]: 1 };
-    zlib.zstdCompress(bytes, { params, chunkSize: chunkSizeFor(bytes.length) }, done);
+    runZlib(['zstdCompress', bytes, { params, chunkSize: chunkSizeFor(bytes.length) }], done);
   },
   decompress(bytes, maxBytes, done) {
     if (!isWholeZstdFrame(bytes)) throw new Error('it is not one whole frame with a checksum');
     const params = { [zlib.constants.ZSTD_d_windowLogMax]: MAX_WINDOW_LOG };
-    zlib.zstdDecompress(bytes, { params, ...limitsFor(maxBytes) }, done);
+    runZlib(['zstdDecompress', bytes, { params, ...limitsFor(maxBytes) }], done);
   },
 };
 
@@ -124,7 +171,7 @@ function startJobs(): void {
   }
 }
 
-/** The Node.js compressor, which works in the thread pool. It has `deflate`, and since Node.js 22.15 also `zstd`. */
+/** The Node.js compressor, which works in the thread pool, or on a thread of its own while the pool is full. It has `deflate`, and since Node.js 22.15 also `zstd`. */
 export const nodeCompressor: Compressor = createCompressor(
   new Map([...('zstdCompress' in zlib ? [['zstd', ZSTD] as const] : []), ['deflate', DEFLATE] as const]),
   (job) => {

@@ -1,4 +1,6 @@
 import { randomBytes } from 'node:crypto';
+import { withFullPool } from '@smalti/config/full-pool';
+import { needs } from '@smalti/config/requirements';
 import type { CompressionCodec, Compressor, CompressorCallback } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import { inlineCompressor, NodeScheduler, nodeCompressor, nodePlatform } from '../src/index.ts';
@@ -45,6 +47,15 @@ describe.each(cases)('%s with %s', (_, codec, compressor) => {
       0, 0, 0, 0, 0,
     ]);
   });
+
+  it('works while the thread pool is full', needs('linux'), () =>
+    withFullPool(async () => {
+      const plain = records(100);
+      const packed = await compress(plain);
+      expect(await decompress(packed, plain.length)).toEqual(plain);
+      await expect(decompress(packed, 10)).rejects.toThrow('the result exceeds 10 bytes');
+    }),
+  );
 
   it('shrinks records', async () => {
     expect((await compress(records(1000))).length).toBeLessThan(records(1000).length * 0.6);

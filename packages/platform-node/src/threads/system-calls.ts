@@ -1,4 +1,5 @@
 import * as fs from 'node:fs';
+import zlib from 'node:zlib';
 
 /** What `stat` and `lstat` report about a file. */
 export interface FileFacts {
@@ -24,6 +25,11 @@ export interface SystemCalls {
   unlink(path: string): void;
   stat(path: string): FileFacts;
   lstat(path: string): FileFacts;
+  zlib(
+    name: 'gzip' | 'gunzip' | 'zstdCompress' | 'zstdDecompress',
+    bytes: Uint8Array,
+    options: object,
+  ): Uint8Array;
 }
 
 export type CallName = keyof SystemCalls;
@@ -55,6 +61,14 @@ const POOL_CALLS: { [Name in CallName]: (args: CallArguments<Name>, done: Done<C
     unlink: (args, done) => fs.unlink(...args, done),
     stat: (args, done) => fs.stat(...args, { bigint: true }, withFacts(done)),
     lstat: (args, done) => fs.lstat(...args, { bigint: true }, withFacts(done)),
+    zlib([name, bytes, options], done) {
+      try {
+        const run: (bytes: Uint8Array, options: object, done: Done<Uint8Array>) => void = zlib[name];
+        run(bytes, options, done);
+      } catch (error) {
+        process.nextTick(done, error);
+      }
+    },
   };
 
 function withFacts(done: Done<FileFacts>): Done<fs.BigIntStats> {

@@ -78,6 +78,8 @@ const calls = {
       throw { message, code, errno, syscall: 'fdatasync' };
     }
   },
+  // The result is copied, because it may be part of a buffer that cannot be transferred.
+  zlib: (name, bytes, options) => new Uint8Array(process.getBuiltinModule('node:zlib')[name + 'Sync'](bytes, options)),
   size: (descriptor) => fs.fstatSync(descriptor).size,
   stat: (path) => toFacts(fs.statSync(path, { bigint: true })),
   lstat: (path) => toFacts(fs.lstatSync(path, { bigint: true })),
