@@ -1,4 +1,4 @@
-/** Uses each part of the installed package that a bundler or a runtime can break. Prints `works`, or fails. */
+/** Uses each part of the installed package that a bundler or a runtime can break. Prints `works` and where disk calls run, or fails. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtempSync } from 'node:fs';
@@ -6,6 +6,7 @@ import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 // biome-ignore lint/correctness/noUndeclaredDependencies: the program runs in a project in which the package is installed
 import { connectSmalti, openSmalti } from 'smalti';
+import findDiskCalls from './disk-calls.cjs';
 
 const key = 'the key of a test of runtimes';
 const logger = { error: console.error };
@@ -19,6 +20,7 @@ async function freeAddress() {
 }
 
 async function main() {
+  const diskCalls = await findDiskCalls(openSmalti);
   const memory = await openSmalti();
   await memory.cell('name').set('Ada');
   await memory.close();
@@ -56,7 +58,7 @@ async function main() {
   assert.equal(await second.cell('name').get(), 'Ada');
   await second.close();
   await first.close();
-  console.log('works');
+  console.log(`works, disk calls: ${diskCalls}`);
 }
 
 main().catch((error) => {

@@ -90,9 +90,13 @@ it('require and import give the same classes', () => {
 it.each(['esm', 'cjs'] as const)(
   'works in an %s bundle of esbuild, with the servers and the dashboard',
   (format) => {
-    expect(run(home, bundleApp(project, format, home))).toBe('works');
+    expect(run(home, bundleApp(project, format, home))).toBe('works, disk calls: threads');
   },
 );
+
+it('works in a Worker', () => {
+  expect(run(project, '-e', "new worker_threads.Worker('./app.mjs')")).toBe('works, disk calls: threads');
+});
 
 it('bundles smalti/client for browsers, with no imports left', () => {
   const program = `import { build } from 'rolldown';

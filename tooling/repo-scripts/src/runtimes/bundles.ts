@@ -9,6 +9,7 @@ export function installInto(project: string): void {
     cpSync(join(root, name), join(project, 'node_modules/smalti', name), { recursive: true });
   }
   cpSync(join(import.meta.dirname, '../../programs/app.js'), join(project, 'app.mjs'));
+  cpSync(join(import.meta.dirname, '../../programs/disk-calls.cjs'), join(project, 'disk-calls.cjs'));
 }
 
 /** Bundles the project's `app.mjs` with esbuild's defaults into `outdir`, and returns the file. @throws Error on any warning. */

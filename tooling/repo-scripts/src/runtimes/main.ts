@@ -53,9 +53,12 @@ function write(file: string, text: string): string {
   return file;
 }
 
-/** Returns a test file that runs a failover and a TTL with real and with fake timers. */
+/** Returns a test file that checks the disk threads, and runs a failover and a TTL with real and with fake timers. */
 function testFileSource(header: string, fakeTimers: string): string {
   return `${header}
+test('disk calls', async () => {
+  if ((await findDiskCalls(openSmalti)) !== 'threads') throw new Error('disk calls use the pool');
+});
 for (const fake of [false, true]) test('fake timers: ' + fake, async () => {
   if (fake) ${fakeTimers};
   const cluster = await testCluster();
@@ -68,7 +71,8 @@ for (const fake of [false, true]) test('fake timers: ' + fake, async () => {
   if (!fake) await (await openSmalti()).close();
 });`;
 }
-const IMPORTS = "import { openSmalti } from 'smalti'; import { testCluster } from 'smalti/testing';";
+const IMPORTS =
+  "import { openSmalti } from 'smalti'; import { testCluster } from 'smalti/testing'; import findDiskCalls from './disk-calls.cjs';";
 
 /**
  * Writes the source file of a route. The route counts its calls in a durable node that listens on a port, and answers with `version` and
@@ -77,9 +81,11 @@ const IMPORTS = "import { openSmalti } from 'smalti'; import { testCluster } fro
 function writeRoute(version: string, listen: string): void {
   write(
     'app/count/route.js',
-    `import { sharedSmalti } from 'smalti';
+    `import { openSmalti, sharedSmalti } from 'smalti';
+import findDiskCalls from '../../disk-calls.cjs';
 export const dynamic = 'force-dynamic';
 export async function GET() {
+  if ((await (globalThis.diskCalls ??= findDiskCalls(openSmalti))) !== 'threads') throw new Error('disk calls use the pool');
   const smalti = await sharedSmalti({ data: './data-next', listen: '${listen}', key: 'the key of a test of Next.js', http: '127.0.0.1:0' });
   const page = await fetch('http://' + smalti.servers.http + '/page/page.css');
   return new Response('${version} ' + page.status + ' ' + (await smalti.cell('count').increment(1)).value);
@@ -134,8 +140,6 @@ async function tryNextJs(mode: 'dev' | 'start', ...flags: readonly string[]): Pr
   }
 }
 
-const assertWorks = (output: string): void => assert.equal(output, 'works\n');
-
 /** Runs a node that restarts once, when a client asks for it. */
 const RESTARTING_NODE_SOURCE = `import { openSmalti } from 'smalti';
 const options = { data: 'data-client', http: process.argv[2], password: 'the pässword of a test of runtimes' };
@@ -157,7 +161,7 @@ async function tryClient(program: string, ...args: readonly string[]): Promise<v
   const exited = once(server, 'exit');
   try {
     await Promise.race([once(server.stdout, 'data'), exited]);
-    assertWorks(run(program, ...args, 'client.mjs', `${dead},${address}`));
+    assert.equal(run(program, ...args, 'client.mjs', `${dead},${address}`), 'works\n');
   } finally {
     server.kill('SIGKILL');
     await exited;
@@ -165,11 +169,17 @@ async function tryClient(program: string, ...args: readonly string[]): Promise<v
 }
 
 const CASES: Readonly<Record<string, () => unknown>> = {
-  bun: () => assertWorks(run('node_modules/.bin/bun', 'app.mjs')),
-  deno: () => assertWorks(run('node_modules/.bin/deno', 'run', '-A', 'app.mjs')),
+  'bun, disk threads': () =>
+    assert.equal(run('node_modules/.bin/bun', 'app.mjs'), 'works, disk calls: threads\n'),
+  'bun in a Worker, disk threads'() {
+    const file = write('in-worker.cjs', "new (require('node:worker_threads').Worker)('./app.mjs');");
+    assert.equal(run('node_modules/.bin/bun', file), 'works, disk calls: threads\n');
+  },
+  'deno, thread pool': () =>
+    assert.equal(run('node_modules/.bin/deno', 'run', '-A', 'app.mjs'), 'works, disk calls: pool\n'),
   'bun client': () => tryClient('node_modules/.bin/bun'),
   'deno client': () => tryClient('node_modules/.bin/deno', 'run', '--allow-net'),
-  'node:test': () =>
+  'node:test, disk threads': () =>
     run(
       node,
       '--test',
@@ -178,9 +188,9 @@ const CASES: Readonly<Record<string, () => unknown>> = {
         testFileSource(`import { mock, test } from 'node:test'; ${IMPORTS}`, 'mock.timers.enable()'),
       ),
     ),
-  jest() {
+  'jest, disk threads'() {
     const header =
-      "const { openSmalti } = require('smalti'); const { testCluster } = require('smalti/testing');";
+      "const { openSmalti } = require('smalti'); const { testCluster } = require('smalti/testing'); const findDiskCalls = require('./disk-calls.cjs');";
     run(
       node,
       'node_modules/jest/bin/jest.js',
@@ -188,13 +198,13 @@ const CASES: Readonly<Record<string, () => unknown>> = {
       write('jest.test.js', testFileSource(header, 'jest.useFakeTimers()')),
     );
   },
-  vitest() {
+  'vitest, disk threads'() {
     const text = testFileSource(`import { test, vi } from 'vitest'; ${IMPORTS}`, 'vi.useFakeTimers()');
     run(node, 'node_modules/vitest/vitest.mjs', 'run', '--testTimeout=60000', write('vite.test.mjs', text));
   },
-  'next build': () => tryNextJs('start'),
-  'next dev': () => tryNextJs('dev'),
-  'next webpack': () => tryNextJs('start', '--webpack'),
+  'next build, disk threads': () => tryNextJs('start'),
+  'next dev, disk threads': () => tryNextJs('dev'),
+  'next webpack, disk threads': () => tryNextJs('start', '--webpack'),
 };
 
 try {
