@@ -94,7 +94,8 @@ export class StartWatch {
     this.#hasWarned = true;
     this.#logger.warn(
       `startup is waiting for the data directory ${this.#directory}, and has made no progress for ` +
-        `${(MAX_IDLE_SAMPLES * SAMPLE_EVERY_MS) / 1_000} s: check its disk or mount. Startup continues when the storage responds`,
+        `${(MAX_IDLE_SAMPLES * SAMPLE_EVERY_MS) / 1_000} s: check its disk or mount, and whether the application has filled ` +
+        "Node's thread pool. Startup continues when the calls complete",
     );
   }
 }
