@@ -9,16 +9,24 @@ const LOAD_WINDOW_MS = 100;
  * the background's expense.
  */
 const FOREGROUND_RESERVE_FACTOR = 1.5;
-/** Timers fire late, so a pause can be too long. Background work may make up for at most this many milliseconds of the excess. */
+/** Timers fire late, so a pause can be too long. While turns are short, background work may make up for this many milliseconds of the excess. */
 const MAX_CREDIT_MS = 2;
 /** The longest pause. It bounds the debt (the pause time still owed) that one slow time slice, or a suspended process, can cause. */
 const MAX_PAUSE_MS = 250;
+/** Time slices are extended until they take this many milliseconds of one turn together. */
+const MAX_TURN_BUDGET_MS = 30;
+/** They also take at most this multiple of the turn's other work, so that a share near 1 leaves short turns short. */
+const MAX_TURN_BUDGET_FACTOR = 3;
+/** Turns are measured until this many have passed in which no time slice has reached its limit. */
+const MEASURED_TURNS = 16;
 
 /** The event loop's times, in milliseconds since any fixed moment. */
 export interface LoopTimes {
   now(): number;
   /** The total time that the loop has spent waiting for events. */
   idleMs(): number;
+  /** Calls `done` once when the loop next ends a turn, without waking the loop. Without this method, no time slice is extended. */
+  afterTurn?(done: () => void): void;
 }
 
 /**
@@ -26,7 +34,8 @@ export interface LoopTimes {
  *
  *     share = max(minShare, 1 - 1.5 * foreground)
  *
- * `foreground` is the loop's utilization without the work that was reported to this pacer.
+ * `foreground` is the loop's utilization without the work that was reported to this pacer. Pauses keep the work down to its share. A job
+ * runs only one time slice in each turn, so the pacer extends the slices when turns are long.
  */
 export class IdlePacer implements Pacer {
   readonly #loopTimes: LoopTimes;
@@ -34,6 +43,11 @@ export class IdlePacer implements Pacer {
   #foregroundLoad = 0;
   #window: { readonly at: number; readonly idleMs: number; workedMs: number };
   #resumeAt = Number.NEGATIVE_INFINITY;
+  /** The time that all slices, and each one, may take in this turn. */
+  #budget = { totalMs: 0, sliceMs: 0 };
+  /** The time that slices have taken in this turn, and the number of those that have ended with work left. */
+  #used = { ms: 0, slices: 0 };
+  #turnsToMeasure = 0;
 
   constructor(loop: LoopTimes) {
     this.#loopTimes = loop;
@@ -57,7 +71,9 @@ export class IdlePacer implements Pacer {
     this.#window.workedMs += ms;
     if (now - this.#window.at >= LOAD_WINDOW_MS) this.#measureLoad(now);
     const share = Math.max(this.#minShare, 1 - FOREGROUND_RESERVE_FACTOR * this.#foregroundLoad);
-    const began = Math.max(this.#resumeAt, now - ms - MAX_CREDIT_MS);
+    // A pause ends only between turns, so it is too long by up to one turn.
+    const creditMs = Math.max(MAX_CREDIT_MS, this.#budget.totalMs / this.#minShare);
+    const began = Math.max(this.#resumeAt, now - ms - creditMs);
     this.#resumeAt = Math.min(began + ms / share, now + MAX_PAUSE_MS);
   }
 
@@ -65,6 +81,30 @@ export class IdlePacer implements Pacer {
     const ms = this.#resumeAt - this.#loopTimes.now();
     // A timer cannot wait for less than a millisecond, so a shorter pause is carried over to the next one.
     return ms < 1 ? 0 : ms;
+  }
+
+  extendSlice(stepMs: number, sliceMs: number): boolean {
+    if (this.#turnsToMeasure === 0) this.#measureTurn();
+    this.#turnsToMeasure = MEASURED_TURNS;
+    this.#used.ms += stepMs;
+    if (this.#used.ms + stepMs < this.#budget.totalMs && sliceMs + stepMs < this.#budget.sliceMs) return true;
+    this.#used.slices += 1;
+    return false;
+  }
+
+  /** Sets the next turn's budget from the foreground work of this turn, and divides it among the jobs that have competed for it. */
+  #measureTurn(): void {
+    const loop = this.#loopTimes;
+    const busyBefore = loop.now() - loop.idleMs();
+    loop.afterTurn?.(() => {
+      const goesOn = --this.#turnsToMeasure > 0;
+      const foregroundMs = loop.now() - loop.idleMs() - busyBefore - this.#used.ms;
+      const factor = Math.min(this.#minShare / (1 - this.#minShare), MAX_TURN_BUDGET_FACTOR);
+      const totalMs = goesOn ? Math.min(factor * foregroundMs, MAX_TURN_BUDGET_MS) : 0;
+      this.#budget = { totalMs, sliceMs: totalMs / Math.max(1, this.#used.slices) };
+      this.#used = { ms: 0, slices: 0 };
+      if (goesOn) this.#measureTurn();
+    });
   }
 
   #measureLoad(now: number): void {

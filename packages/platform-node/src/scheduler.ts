@@ -14,6 +14,7 @@ export class NodeScheduler implements Scheduler {
   readonly pacer = new IdlePacer({
     now: () => performance.now(),
     idleMs: () => performance.nodeTiming.idleTime,
+    afterTurn: (done) => void setImmediate(done).unref(),
   });
   #endOfTurnWork: (() => void)[] = [];
   #isScheduled = false;

@@ -1,3 +1,4 @@
+import { TimeSlice } from '@smalti/core/steps';
 import { describe, expect, it } from 'vitest';
 import { IdlePacer } from '../src/idle-pacer.ts';
 import { nodePlatform } from '../src/index.ts';
@@ -51,5 +52,63 @@ describe('the pacer', () => {
 
   it.each([0, -1, 1.5, Number.NaN])('rejects a share of %d', (share) => {
     expect(() => nodePlatform({ backgroundShare: share })).toThrow(`option backgroundShare is ${share}`);
+  });
+});
+
+describe('time slices of 1 ms', () => {
+  function createLoop() {
+    const times = { now: 0, idleMs: 0 };
+    const clock = { now: () => times.now };
+    const waiting: (() => void)[] = [];
+    const pacer = new IdlePacer({
+      ...clock,
+      idleMs: () => times.idleMs,
+      afterTurn: (done) => waiting.push(done),
+    });
+    function runSlice(): number {
+      const slice = new TimeSlice(clock, { pacer, endOfTurn() {}, nextTurn() {} }, { ms: 1, most: 4 });
+      do times.now += 0.25;
+      while (!slice.did(1));
+      return slice.elapsedMs;
+    }
+    /** Runs 20 turns, and returns the length of each job's slice in the last one. */
+    function runTurns({ busyMs = 0, idleMs = 0, jobs = 1 }): number[] {
+      let slices: number[] = [];
+      for (let turn = 0; turn < 20; turn++) {
+        times.now += busyMs + idleMs;
+        times.idleMs += idleMs;
+        slices = Array.from({ length: jobs }, runSlice);
+        for (const done of waiting.splice(0)) done();
+      }
+      return slices;
+    }
+    return { pacer, waiting, runSlice, runTurns };
+  }
+
+  it.each([
+    ['stay short in short turns', { busyMs: 2 }, [1]],
+    ['stay short in an idle loop', { idleMs: 100 }, [1]],
+    ['do not grow with each other', { jobs: 8 }, Array(8).fill(1)],
+    ['grow to a quarter of a turn', { busyMs: 31 }, [10]],
+    ['stay below 30 ms', { busyMs: 300 }, [29]],
+    ['share those 30 ms evenly', { busyMs: 300, jobs: 4 }, [7, 7, 7, 7]],
+  ])('%s', (_, load, expected) => {
+    expect(createLoop().runTurns(load)).toEqual(expected);
+  });
+
+  it('follow the configured share', () => {
+    const { pacer, runTurns } = createLoop();
+    pacer.setMinShare(0.05);
+    expect(runTurns({ busyMs: 100 })).toEqual([5]);
+    pacer.setMinShare(1);
+    expect(runTurns({ busyMs: 0.5 })).toEqual([1]);
+  });
+
+  it('start short again after a time without background work, in which no turn is measured', () => {
+    const { waiting, runSlice, runTurns } = createLoop();
+    runTurns({ busyMs: 100 });
+    runTurns({ busyMs: 100, jobs: 0 });
+    expect(waiting).toEqual([]);
+    expect(runSlice()).toBe(1);
   });
 });

@@ -7,6 +7,7 @@ import {
   type Manifest,
   type Timer,
 } from '@smalti/core';
+import { run, TimeSlice, yieldToForeground } from '@smalti/core/steps';
 import type { GroupEvent, Platform } from '@smalti/raft';
 import type { AnyGroup } from '../machine/node-machine.ts';
 import type { ArchiveStatus } from '../service/archive-status.ts';
@@ -394,19 +395,18 @@ export class Archiver {
   async #upload(manifest: Manifest, { cluster, ended: { signal } }: Leadership) {
     const { checkpoints, client, uploader, memory, platform } = this.#deps;
     const { clock, scheduler } = platform;
-    let yieldedAt = clock.now();
-    const lease = checkpoints.store.lease(manifest.root, yieldedAt + CHECKPOINT_LEASE_MS);
+    const timeSlice = new TimeSlice(clock, scheduler, { ms: SLICE_MS, most: Number.POSITIVE_INFINITY });
+    const lease = checkpoints.store.lease(manifest.root, clock.now() + CHECKPOINT_LEASE_MS);
+    let checkedMs = 0;
     const pace = async (): Promise<void> => {
-      if (clock.now() - yieldedAt < SLICE_MS) return;
+      // Any time beyond two time slices since the last call was spent waiting for the disk or the archive.
+      const workedMs = Math.min(timeSlice.elapsedMs, checkedMs + 2 * SLICE_MS);
+      checkedMs = workedMs;
+      if (!timeSlice.did(1)) return;
       lease.renew(clock.now() + CHECKPOINT_LEASE_MS);
-      // Any time beyond two time slices was spent waiting for the disk or the archive.
-      scheduler.pacer?.worked(Math.min(clock.now() - yieldedAt, 2 * SLICE_MS));
-      const waitMs = scheduler.pacer?.waitMs() ?? 0;
-      await new Promise<void>((resolve) => {
-        if (waitMs === 0) scheduler.nextTurn(resolve);
-        else clock.setTimer(waitMs, resolve);
-      });
-      yieldedAt = clock.now();
+      checkedMs = 0;
+      await new Promise((resolve) => run(yieldToForeground(clock, scheduler, workedMs), resolve));
+      timeSlice.begin();
     };
     try {
       return await uploader.upload({

@@ -1,5 +1,6 @@
 import type { Settled, Timer } from '@smalti/core';
 import { isThenable } from '@smalti/core/internal';
+import { TimeSlice } from '@smalti/core/steps';
 import {
   MAX_INBOX_BYTES,
   MAX_PENDING_PROMISES,
@@ -163,8 +164,8 @@ export class StrategyInstance {
 
   /** Runs queued callbacks and polls, within the limits of one event loop turn. The rest waits for the next turn. */
   run(): void {
-    const { clock } = this.#host.port.platform;
-    const until = clock.now() + TURN_MS;
+    const { clock, scheduler } = this.#host.port.platform;
+    const timeSlice = new TimeSlice(clock, scheduler, { ms: TURN_MS, most: Number.POSITIVE_INFINITY });
     // Callbacks that are queued during this loop wait for the next event loop turn.
     for (let left = this.#inbox.length; left > 0 && !this.#isEnded; left--) {
       const next = this.#inbox.shift();
@@ -172,12 +173,12 @@ export class StrategyInstance {
       this.#inboxBytes -= next.cost;
       this.#isPollDue = true;
       next.deliver();
-      if (clock.now() >= until) break;
+      if (timeSlice.did(1)) break;
     }
     for (let polls = 0; polls < MAX_POLLS_PER_TURN && this.#isPollDue && !this.#isEnded; polls++) {
       this.#isPollDue = false;
       if (this.#hooks.poll()) this.#isPollDue = true;
-      if (clock.now() >= until) break;
+      if (timeSlice.did(1)) break;
     }
   }
 

@@ -24,12 +24,12 @@ import {
   walkTree,
 } from '@smalti/core/checkpoint';
 import { NEWEST_CHECKPOINT_VERSION, rootVersionOf } from '@smalti/core/internal';
-import { call, nextTurn, type Steps } from '@smalti/core/steps';
+import { call, type Steps, TimeSlice } from '@smalti/core/steps';
 import { type GenesisEntry, openGenesisEntry } from '../bootstrap/bootstrap.ts';
 import { decodeEntryConfiguration } from '../engine/log/log.ts';
 
 /** The milliseconds of reading after which the reader yields to the event loop. */
-const SLICE_MS = 5;
+const SLICE_LIMITS = { ms: 5, most: Number.POSITIVE_INFINITY };
 
 /** The dependencies of a checkpoint reader. */
 export interface CheckpointReaderDeps {
@@ -48,14 +48,14 @@ export class CheckpointReader {
   readonly #anchor: Anchor;
   /** Returns true once the result is no longer needed. */
   readonly #isCancelled: () => boolean;
-  #sliceStartedAt: number;
+  readonly #timeSlice: TimeSlice;
   #rootBytes = 0;
 
   constructor(deps: CheckpointReaderDeps, anchor: Anchor, over: () => boolean) {
     this.#deps = deps;
     this.#anchor = anchor;
     this.#isCancelled = over;
-    this.#sliceStartedAt = deps.clock.now();
+    this.#timeSlice = new TimeSlice(deps.clock, deps.scheduler, SLICE_LIMITS);
   }
 
   get title(): string {
@@ -148,16 +148,13 @@ export class CheckpointReader {
 
   *#readChunks(names: readonly ChunkName[]): Steps<readonly (Uint8Array | null)[]> {
     const found = yield* getChunks(this.#deps.store, names);
-    this.#sliceStartedAt = this.#deps.clock.now();
+    this.#timeSlice.begin();
     return found;
   }
 
   *#yieldIfDue(): Steps<void> {
     if (this.#isCancelled()) throw new SmaltiError('ABORTED', `${this.title}: it is no longer needed`);
-    const { clock, scheduler } = this.#deps;
-    if (clock.now() - this.#sliceStartedAt < SLICE_MS) return;
-    yield* nextTurn(scheduler);
-    this.#sliceStartedAt = clock.now();
+    if (this.#timeSlice.did(1)) yield* this.#timeSlice.rest();
   }
 
   /** The content matches the agreed root hash, so the invalid content comes from a bug, and fetching the chunk again would not help. */

@@ -36,6 +36,7 @@ import {
   SKIPPED_REASON,
   violated,
 } from '@smalti/core/internal';
+import { TimeSlice } from '@smalti/core/steps';
 import type { Platform } from '../api/options.ts';
 import type { Driver } from '../driver/driver.ts';
 import { decodeCalendarLead } from '../engine/time/calendar.ts';
@@ -52,7 +53,7 @@ import type { SkipAt, SkipsInLog } from './skips-in-log.ts';
 import type { Watches } from './watches.ts';
 
 /** The time limit for applying per event loop turn, in milliseconds, and the maximum bytes of entries read at once. */
-const SLICE_MS = 8;
+const SLICE_LIMITS = { ms: 8, most: Number.POSITIVE_INFINITY };
 const READ_BYTES = 1024 * 1024;
 /**
  * After this many milliseconds, the rest of a batch of expensive entries is left for a later event loop turn, so that heartbeats are not
@@ -239,7 +240,7 @@ export class Applier {
   }
 
   #applySlice(): void {
-    const began = this.#clock.now();
+    const timeSlice = new TimeSlice(this.#clock, this.#deps.platform.scheduler, SLICE_LIMITS);
     if (!this.#skipsInLog.isSearchComplete) return;
     while (!this.#stopped && !this.#paused && this.#lastApplied.index < this.#targetIndex) {
       if (this.#deps.mayApply?.() === false) return;
@@ -253,7 +254,7 @@ export class Applier {
         return;
       }
       if (!this.#applyAll(entries, isHeld)) return;
-      if (this.#lastApplied.index < this.#targetIndex && this.#clock.now() - began > SLICE_MS) {
+      if (this.#lastApplied.index < this.#targetIndex && timeSlice.did(1)) {
         this.#continueNextTurn();
         return;
       }

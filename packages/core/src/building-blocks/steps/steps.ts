@@ -29,7 +29,7 @@ export function* yieldToForeground(clock: Clock, scheduler: Scheduler, workedMs:
   else yield (resume) => clock.setTimer(waitMs, () => resume(null, undefined));
 }
 
-/** The limits of one time slice. */
+/** The limits of one time slice. The scheduler's pacer may grant them several times in a row. */
 export interface TimeSliceLimits {
   /** The maximum duration in milliseconds. This limit works for any kind of work, and on a slow machine too. */
   readonly ms: number;
@@ -40,13 +40,16 @@ export interface TimeSliceLimits {
   readonly most: number;
 }
 
-/** A time slice, which tracks when long work should yield to the event loop. */
+/** A time slice, which tracks when long work should yield to the event loop. It grows with the turns of a busy event loop. */
 export class TimeSlice {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #scheduler: Scheduler;
   readonly #limits: TimeSliceLimits;
   #startedAt: number;
+  /** When the slice began, or was last extended. */
+  #grantedAt: number;
   #unitsLeft: number;
+  #isOver = false;
 
   /** Starts the first slice. */
   constructor(clock: Pick<Clock, 'now'>, scheduler: Scheduler, bounds: TimeSliceLimits) {
@@ -54,12 +57,15 @@ export class TimeSlice {
     this.#scheduler = scheduler;
     this.#limits = bounds;
     this.#startedAt = clock.now();
+    this.#grantedAt = this.#startedAt;
     this.#unitsLeft = bounds.most;
   }
 
   /** Starts a new slice. Call it after the work has waited for something else. */
   begin(): void {
     this.#startedAt = this.#clock.now();
+    this.#grantedAt = this.#startedAt;
+    this.#isOver = false;
     this.#unitsLeft = this.#limits.most;
   }
 
@@ -70,8 +76,17 @@ export class TimeSlice {
 
   /** Records `units` of work. Returns true if it is time to call {@link rest}. */
   did(units: number): boolean {
+    if (this.#isOver) return true;
+    const { ms, most } = this.#limits;
+    const now = this.#clock.now();
     this.#unitsLeft -= units;
-    return this.#unitsLeft <= 0 || this.#clock.now() >= this.#startedAt + this.#limits.ms;
+    if (this.#unitsLeft > 0 && now < this.#grantedAt + ms) return false;
+    // A much longer step has probably waited for I/O, which must not use up the time of other slices.
+    const stepMs = Math.min(now - this.#grantedAt, 2 * ms);
+    this.#isOver = this.#scheduler.pacer?.extendSlice?.(stepMs, now - this.#startedAt) !== true;
+    this.#grantedAt = now;
+    this.#unitsLeft = most;
+    return this.#isOver;
   }
 
   /** Yields to the event loop, then starts a new slice. */

@@ -15,10 +15,12 @@ import { ChunkBatches } from './chunk-batches.ts';
 
 /** Chunks are written once their batch reaches this size. One batch is filled while another is written, which bounds the memory used. */
 const BATCH_BYTES = 896 * 1024;
-/** The bytes chunked between two clock readings, and the maximum per event loop turn. */
+/** An extended time slice fills a larger batch, and ends at this size. */
+const MAX_BATCH_BYTES = 8 * 1024 * 1024;
+/** The bytes chunked between two clock readings, and the limit of a time slice. */
 const STEP_BYTES = 2 * 1024;
 const TURN_BYTES = 128 * 1024;
-/** The time limit per event loop turn, for state machines with expensive items. The current step and the store's own work add to it. */
+/** The time limit of a slice, for state machines with expensive items. The current step and the store's own work add to it. */
 const TURN_MS = 1;
 const LEASE_MS = 120_000;
 const LEASE_RENEW_MS = 10_000;
@@ -183,7 +185,11 @@ export class CheckpointJob {
       do {
         const chunks = guardSnapshotCall(() => cutter.step(STEP_BYTES));
         batches?.add(chunks);
-      } while (cutter.result === null && !timeSlice.did(STEP_BYTES));
+      } while (
+        cutter.result === null &&
+        !timeSlice.did(STEP_BYTES) &&
+        (batches?.bytes ?? 0) < MAX_BATCH_BYTES
+      );
       if (waiter?.isWaiting !== true) chargedBytes += cutter.done - doneBefore;
       this.bytes = bytesBefore + cutter.done + cutter.reused;
       this.#passShare = cutter.share;
