@@ -122,15 +122,15 @@ export class ChunkStore implements SnapshotStore {
     else files.get(name, (bytes) => done(null, bytes));
   }
 
-  put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback): void {
+  put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback, onProgress?: () => void): void {
     this.#collector.supply(chunks);
     // Copy the map, because the caller may change it.
-    this.#journal.put(new Map(chunks), done);
+    this.#journal.put(new Map(chunks), done, onProgress);
   }
 
   commit(manifest: Manifest, done: StoreCallback, onProgress?: () => void): void {
     const kept = { ...manifest };
-    this.#journal.submit(() => this.#commit(kept, onProgress), done);
+    this.#journal.submit(() => this.#commit(kept), done, onProgress);
   }
 
   drop(anchor: Cursor, done: StoreCallback): void {
@@ -168,15 +168,12 @@ export class ChunkStore implements SnapshotStore {
     this.#journal.close(() => run(this.#releaseResources(), () => env.scheduler.endOfTurn(() => done(null))));
   }
 
-  *#commit(manifest: Manifest, onProgress?: () => void): Steps<void> {
+  *#commit(manifest: Manifest): Steps<void> {
     const { env, index } = this.#deps;
     const { disk, hasher } = env;
     yield* this.#syncManifest();
     // This also marks the checkpoint's chunks as live for a garbage collection round that has begun to sweep.
-    const incomplete = yield* markTree(this.#deps, manifest.root, {
-      generation: index.wholeSince,
-      onProgress,
-    });
+    const incomplete = yield* markTree(this.#deps, manifest.root, { generation: index.wholeSince });
     if (incomplete !== null) {
       const unreadable: ChunkName[] = [];
       for (const row of incomplete.rows)

@@ -7,16 +7,19 @@ import { closedError, diskFailedError, fullError, hashMismatch, isDiskFull } fro
 import { type Environment, TURN_MS } from './files/environment.ts';
 import type { NamedChunk, PackFiles } from './files/pack-files.ts';
 
-interface Put {
-  readonly chunks: ReadonlyMap<ChunkName, Uint8Array>;
+interface Callbacks {
   readonly done: StoreCallback;
+  readonly onProgress: (() => void) | undefined;
+}
+
+interface Put extends Callbacks {
+  readonly chunks: ReadonlyMap<ChunkName, Uint8Array>;
   /** The error with which the whole put is refused, or null. */
   refusal: SmaltiError | null;
 }
 
-interface Job {
+interface Job extends Callbacks {
   readonly work: () => Steps<void>;
-  readonly done: StoreCallback;
 }
 
 /** The maximum bytes of chunks verified in one turn of the event loop. */
@@ -60,13 +63,13 @@ export class Journal {
   }
 
   /** Stores chunks. If any name is not the hash of its bytes, none of the chunks is stored. */
-  put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback): void {
-    this.#submit({ chunks, done, refusal: null });
+  put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback, onProgress?: () => void): void {
+    this.#submit({ chunks, done, onProgress, refusal: null });
   }
 
   /** Runs `work` exclusively, after everything submitted earlier has completed. */
-  submit(work: () => Steps<void>, done: StoreCallback): void {
-    this.#submit({ work, done });
+  submit(work: () => Steps<void>, done: StoreCallback, onProgress?: () => void): void {
+    this.#submit({ work, done, onProgress });
   }
 
   /** Refuses new work, and calls `done` when all submitted work has completed. */
@@ -97,7 +100,11 @@ export class Journal {
       for (const idle of this.#idleCallbacks.splice(0)) idle();
       return;
     }
-    run(this.#runJobs(jobs), (error) => {
+    // Queued jobs wait for the running ones, and so advance with them. Reads outside the journal do not count: they would hide a hung write.
+    const reportProgress = (): void => {
+      for (const job of [...jobs, ...this.#queue]) job.onProgress?.();
+    };
+    run(withProgress(this.#runJobs(jobs), reportProgress), (error) => {
       const storeError = this.#toStoreError(error);
       if (storeError?.code === 'STORAGE_FULL') this.#schedule.recordDiskFull();
       if (storeError?.code === 'STORAGE_FAILED') {
@@ -178,6 +185,21 @@ export class Journal {
       if (timeSlice.did(bytes.length)) yield* timeSlice.rest();
     }
     return true;
+  }
+}
+
+/** Runs `steps`, and calls `onProgress` after each disk call or other wait that succeeds. */
+function* withProgress(steps: Steps<void>, onProgress: () => void): Steps<void> {
+  for (let step = steps.next(); step.done !== true; ) {
+    let value: unknown;
+    try {
+      value = yield step.value;
+    } catch (error) {
+      step = steps.throw(error);
+      continue;
+    }
+    onProgress();
+    step = steps.next(value);
   }
 }
 

@@ -28,8 +28,6 @@ interface MarkOptions {
   readonly pause?: Pause | undefined;
   /** The bytes of inner nodes that the store lacks. They let the walk go on, but the tree stays incomplete. */
   readonly spares?: ReadonlyMap<ChunkName, Uint8Array | null>;
-  /** Called after each time slice. */
-  readonly onProgress?: (() => void) | undefined;
 }
 
 /**
@@ -39,11 +37,10 @@ interface MarkOptions {
 export function* markTree(
   { env, index, files }: { readonly env: Environment; readonly index: ChunkIndex; readonly files: PackFiles },
   root: ChunkName,
-  { generation, pause, spares, onProgress }: MarkOptions,
+  { generation, pause, spares }: MarkOptions,
 ): Steps<IncompleteTree | null> {
   const timeSlice = new TimeSlice(env.clock, env.scheduler, { ms: TURN_MS, most: MAX_CHUNKS_PER_TURN });
   function* rest(workedMs: number, readBytes = 0): Steps<void> {
-    onProgress?.();
     yield* pause?.(workedMs, readBytes) ?? timeSlice.rest();
     timeSlice.begin();
   }

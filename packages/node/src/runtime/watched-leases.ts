@@ -55,8 +55,8 @@ export class WatchedLeases implements SnapshotStore {
     this.#store.get(name, done);
   }
 
-  put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback): void {
-    this.#store.put(chunks, done);
+  put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback, onProgress?: () => void): void {
+    this.#store.put(chunks, done, onProgress);
   }
 
   commit(manifest: Manifest, done: StoreCallback, onProgress?: () => void): void {

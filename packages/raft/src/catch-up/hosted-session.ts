@@ -206,6 +206,7 @@ export class HostedSession {
         next = null;
         this.#expectedCheckpoint?.addChunks(chunks);
       },
+      advanced: () => this.#onUnstoredProgress(),
       stored: (isFresh) => {
         if (isFresh) this.#onDataStored();
         this.#expectedCheckpoint?.stored();

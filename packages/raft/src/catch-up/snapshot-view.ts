@@ -36,6 +36,8 @@ export interface PutHooks {
   read(name: ChunkName): void;
   /** Called with chunks that are being written. */
   putting(chunks: ReadonlyMap<ChunkName, Uint8Array>): void;
+  /** Called when the store has finished a disk call on the way to storing new chunks. */
+  advanced(): void;
   /** Called when chunks are durable. @param isFresh true if any of them was new to the store. */
   stored(isFresh: boolean): void;
 }
@@ -165,7 +167,7 @@ function createLimitedPut(
     puts += 1;
     inFlight += bytes;
     hooks.putting(chunks);
-    store.put(chunks, (error) => {
+    const onStored: StoreCallback = (error) => {
       reportStoreFailure(error, port);
       instance.post(() => {
         puts -= 1;
@@ -173,6 +175,9 @@ function createLimitedPut(
         if (error === null) hooks.stored(isFresh);
         instance.call('the callback of put', () => done(error));
       });
+    };
+    store.put(chunks, onStored, () => {
+      if (isFresh && !instance.over) hooks.advanced();
     });
   };
 }

@@ -32,7 +32,7 @@ export class SpaceReclaimer {
       };
     return {
       ...store,
-      put: (chunks, done) => store.put(chunks, reporting(done)),
+      put: (chunks, done, onProgress) => store.put(chunks, reporting(done), onProgress),
       commit: (manifest, done, onProgress) => store.commit(manifest, reporting(done), onProgress),
     };
   }

@@ -90,8 +90,10 @@ export interface SnapshotStore {
    *
    * The caller does not modify the bytes until `done` is called, but may overwrite them afterwards. A store that keeps chunks in memory must
    * copy them.
+   *
+   * `onProgress` has the same rules as in {@link SnapshotStore.commit}.
    */
-  put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback): void;
+  put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback, onProgress?: () => void): void;
   /**
    * Records a checkpoint, durably when `done` reports success. Every chunk that is reachable from the root must already be stored,
    * and protected by a manifest or
@@ -101,8 +103,8 @@ export interface SnapshotStore {
    * Called once when a checkpoint is complete, and again when a majority has agreed on its root hash. The second call replaces the manifest
    * at the same index.
    *
-   * A store whose check can take seconds should call `onProgress` after each part of it, and never after `done`. The node is otherwise
-   * reported as stalled. The argument is passed only to a method that declares it, without a default value.
+   * A store should call `onProgress` after each disk call or part of a long check that this call waits for, and never after `done`. A node
+   * with a slow disk is otherwise reported as stalled. The argument is passed only to a method that declares it, without a default value.
    */
   commit(manifest: Manifest, done: StoreCallback, onProgress?: () => void): void;
   /**

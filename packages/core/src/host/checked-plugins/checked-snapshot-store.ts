@@ -45,6 +45,10 @@ export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & S
     const [inner, name] = [new StoreMethod(guard, store, '', key), guard.nameOf(key)];
     return { call: (args, done, ...rest) => inner.call(args, slowCalls.watch(name, done), ...rest) };
   };
+  const recording = (onProgress?: () => void) => (): void => {
+    slowCalls.recordProgress();
+    onProgress?.();
+  };
   const [get, put, commit] = [method('get'), method('put'), method('commit')];
   const [drop, close] = [method('drop'), method('close')];
   const manifests = guard.wrapQuery(store, '', 'manifests', listOf(MANIFEST), (): readonly Manifest[] => []);
@@ -65,12 +69,8 @@ export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & S
     get: (name, done) =>
       get.call([name], done, (bytes, method) => withShape(bytes, CHUNK_SHAPE, method, 'gave')),
     ...(typeof store.getNow === 'function' ? { getNow } : {}),
-    put: (chunks, done) => put.call([chunks], done),
-    commit: (manifest, done, onProgress) =>
-      commit.call([manifest], done, undefined, () => {
-        slowCalls.recordProgress();
-        onProgress?.();
-      }),
+    put: (chunks, done, onProgress) => put.call([chunks], done, undefined, recording(onProgress)),
+    commit: (manifest, done, onProgress) => commit.call([manifest], done, undefined, recording(onProgress)),
     drop: (anchor, done) => drop.call([anchor], done),
     lease(root, untilMs) {
       const held = lease(root, untilMs);

@@ -135,7 +135,9 @@ export class CheckpointJob {
   /** Stores the chunks that neither `base` nor a view has. Returns null if the job has ended. Throws if the machine's items are invalid. */
   *storeChunks(base: CheckpointBase | null): Steps<PassResult | null> {
     const { store, pager } = this.#deps;
-    const batches = new ChunkBatches((chunks) => this.#retryWhileFull((done) => store.put(chunks, done)));
+    const batches = new ChunkBatches((chunks) =>
+      this.#retryWhileFull((done) => store.put(chunks, done, () => this.#step())),
+    );
     this.#passShare = 0;
     this.#finish = null;
     pager?.onPassStarted();
