@@ -5,6 +5,7 @@ import {
   type StateMachine,
   silentLogger,
   silentMeter,
+  toGroupId,
   toNetworkId,
   toPeerId,
 } from '@smalti/core';
@@ -19,7 +20,8 @@ import {
   type SmaltiNode,
   type SyncStatus,
 } from '@smalti/raft';
-import { type SimDisk, type SimNode, Simulation, type SimulationOptions } from '@smalti/simulator';
+import { SimDisk, type SimNode, Simulation, type SimulationOptions } from '@smalti/simulator';
+import { openChunks } from '@smalti/storage-chunks';
 import { type MemoryData, MemorySnapshotStore, MemoryStore, memoryStore } from '@smalti/storage-memory';
 import { openWal } from '@smalti/storage-wal';
 import { type Hub, memoryHub } from '@smalti/transport-memory';
@@ -43,6 +45,8 @@ export interface SimClusterOptions<Machine> {
   readonly seed?: number;
   readonly machine: (isUpgraded: boolean) => Machine;
   readonly storage?: 'memory' | 'wal';
+  /** Keeps checkpoints in the real chunk store, on {@link SimCluster.chunkDisk}. */
+  readonly hasChunkStore?: boolean;
   /** Changes a node's memory store at each start, before the node uses it. */
   readonly alterStore?: (store: MemoryStore, host: SimNode) => void;
   /** Enables checkpoints. They survive a node's restart. */
@@ -86,6 +90,7 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> extends 
   readonly committedCheckpoints: { readonly id: string; readonly index: number; readonly root: string }[] =
     [];
   readonly #checkpointStores = new Map<string, MemorySnapshotStore>();
+  readonly #chunkDisks = new Map<string, SimDisk>();
   readonly #options: SimClusterOptions<Machine>;
 
   constructor(options: SimClusterOptions<Machine>) {
@@ -110,7 +115,16 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> extends 
     const transport = this.#options.tap === undefined ? bare : this.tap.wrap(bare, id);
     const node = createNode({ network: toNetworkId('test'), platform, store, transport });
     const machine = this.#options.machine(this.upgraded.has(id));
-    const group = await this.sim.complete(node.join({ ...this.joinOptions(id), machine, ...join }));
+    let options = this.joinOptions(id);
+    if (this.#options.hasChunkStore) {
+      const owner = { ...store.identity, group: toGroupId('00'.repeat(32)) };
+      const opening = openChunks({ ...ports, owner, disk: this.chunkDisk(id).forProcess(sim.process) });
+      options = {
+        ...options,
+        checkpoints: { ...options.checkpoints, store: await this.sim.complete(opening) },
+      };
+    }
+    const group = await this.sim.complete(node.join({ ...options, machine, ...join }));
     const faults: string[] = [];
     void node.failed.then((error) => faults.push(`${error.code}: ${error.message}`));
     const data = store instanceof MemoryStore ? store.data : null;
@@ -155,6 +169,13 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> extends 
     };
     this.#checkpointStores.set(id, store);
     return store;
+  }
+
+  /** Returns the disk of a node's chunk store. A power loss does not affect it. */
+  chunkDisk(id: string): SimDisk {
+    const disk = this.#chunkDisks.get(id) ?? new SimDisk(this.sim);
+    this.#chunkDisks.set(id, disk);
+    return disk;
   }
 
   runUntil(holds: () => boolean, limitMs: number): Promise<boolean> {

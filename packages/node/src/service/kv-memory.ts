@@ -36,11 +36,13 @@ export function memoryTrouble(memory: AdviceSource): string | null {
   return `${full.join(', ')} ${have} no memory left, so writes that grow the state are refused: ${memoryAdvice(memory)}`;
 }
 
-/** Returns why a node is degraded, or null. The divergence alarm can last for days, so it does not hide a shortage of memory. */
+/** Returns why a node is degraded, or null. The divergence alarm and an uncompacted log can last for days, so they do not hide a shortage of memory. */
 export function nodeTrouble(
   { trouble, checkpoints }: Pick<GroupStatus, 'trouble' | 'checkpoints'>,
   memory: AdviceSource,
 ): string | null {
   const shortage = memoryTrouble(memory);
-  return trouble === checkpoints?.divergenceAlarm ? (shortage ?? trouble) : (trouble ?? shortage);
+  const isLasting =
+    trouble === checkpoints?.divergenceAlarm || trouble?.startsWith('its log is not compacted');
+  return isLasting ? (shortage ?? trouble) : (trouble ?? shortage);
 }

@@ -15,6 +15,9 @@ import { checkStrategies, isStrategyName, StrategyCodecs } from './strategy-code
 import { SyncCounters } from './sync-counters.ts';
 import { decodeSyncEntry } from './sync-entry-payload.ts';
 
+const ALL_ABSTAIN =
+  'no sync strategy returns an index from safeToPrunePrefix. Add one that does, or declare installs: false to keep the whole log';
+
 export interface SyncHostOptions {
   /**
    * A session is ended after this many milliseconds without progress. Progress means that its reported `bytesDone` grows, or that it
@@ -44,6 +47,7 @@ export class SyncHost {
   readonly #providers = new Map<string, HostedProvider>();
   readonly #catchUp: CatchUp;
   readonly #needsWholeLog: boolean;
+  #compactionLimit = ALL_ABSTAIN;
   /** The names of strategies that this node lacks. The node ignores their entries, and has already logged that for each name in this set. */
   readonly #unknownStrategies = new Set<string>();
   /** Engine events that wait for the end of the event loop turn, because a strategy must never run during an engine step. */
@@ -227,18 +231,29 @@ export class SyncHost {
   safeToPrune(): Index | null {
     // Strategies must not be called re-entrantly.
     if (this.#closed || this.#guard.isHeld || this.#needsWholeLog) return null;
-    const prefixes = [...this.#providers.values()]
-      .map((provider) => provider.safeToPrune())
-      .filter((through) => through !== null);
-    if (prefixes.length === 0) return null;
+    const [lowest] = [...this.#providers]
+      .flatMap(([name, provider]) => {
+        const through = provider.safeToPrune();
+        return through === null ? [] : [{ name, through }];
+      })
+      .sort((a, b) => a.through - b.through);
+    this.#compactionLimit = ALL_ABSTAIN;
+    if (lowest === undefined) return null;
     const peer = this.#peerVersions.memberNeedingEntries();
     if (peer !== undefined) {
-      const text = `the log is not compacted, because ${peer} has no sync strategy that can install this node's checkpoints`;
+      this.#compactionLimit = `${peer} has no sync strategy that can install this node's checkpoints`;
+      const text = `the log is not compacted, because ${this.#compactionLimit}`;
       this.#warnings.warn('needs entries', text, { peer });
       // Return 0 rather than null, so that log compaction asks again later.
       return 0 as Index;
     }
-    return Math.min(...prefixes, this.#port.committed().index) as Index;
+    this.#compactionLimit = `the sync strategy ${lowest.name} keeps the entries after ${lowest.through}. Unless it serves a catch-up, check its safeToPrunePrefix`;
+    return Math.min(lowest.through, this.#port.committed().index) as Index;
+  }
+
+  /** Describes what has determined the last result of {@link safeToPrune}. It is null if no strategy installs checkpoints. */
+  get compactionLimit(): string | null {
+    return this.#needsWholeLog ? null : this.#compactionLimit;
   }
 
   /** Runs due callbacks and polls, within the limits. Called at the end of the event loop turn, after `port.wake()`. */

@@ -37,6 +37,7 @@ import type { CapturedState } from './capture.ts';
 import { CheckpointWaiters } from './checkpoint-waiters.ts';
 import { type CheckpointStart, CheckpointsInLog, type OpenMarker } from './checkpoints-in-log.ts';
 import { findLostChunks } from './chunk-check.ts';
+import { CompactionWatch } from './compaction-watch.ts';
 import type { RepairPort } from './damage-repair.ts';
 import { DamageWatch } from './damage-watch.ts';
 import { FormatChoice } from './format-choice.ts';
@@ -70,6 +71,8 @@ export interface CheckpointerDeps {
   capture(marker: Marker, entry: Entry): CapturedState;
   /** Returns the index up to which the sync strategies allow log compaction, or null if none has an opinion. */
   safeToPrune(): Index | null;
+  /** Describes the last result of `safeToPrune`. Returns null if the strategies are meant to keep the whole log. */
+  describeSyncLimit(): string | null;
   /** Quarantines the state, so that this node neither answers calls nor leads. Null ends the quarantine. */
   quarantine(why: QuarantineReason | null): void;
   emit(event: CheckpointEvent): void;
@@ -104,6 +107,7 @@ export class Checkpointer {
   /** Null without paging. */
   readonly pager: Pager | null;
   readonly formatChoice: FormatChoice;
+  readonly compactionWatch: CompactionWatch;
   readonly #deps: CheckpointerDeps;
   readonly #agreement: Agreement;
   readonly #writer: CheckpointWriter;
@@ -187,7 +191,7 @@ export class Checkpointer {
       (anchor) => {
         driver.announceCheckpoint(anchor);
         this.#waiters.resolveWith(anchor);
-        this.#pruner.requestPoll();
+        this.#pruner.onCheckpoint();
       },
       (manifest) => this.#unsavedStates.has(manifest),
       // The state depends only on a checkpoint that was computed from it. The replay writes the chunks of an earlier one again.
@@ -209,6 +213,16 @@ export class Checkpointer {
       kept: this.#keptCheckpoints,
       ...(options.keepsLogByState && { stateBytes: () => store.manifests().at(-1)?.bytes ?? 0 }),
       safeToPrune: () => (options.compactsLog ? deps.safeToPrune() : null),
+    });
+    this.compactionWatch = new CompactionWatch({
+      rules: options,
+      pruner: this.#pruner,
+      newest: () => {
+        const { anchor = ORIGIN, bytes = 0 } = store.manifests().findLast(({ agreed }) => agreed) ?? {};
+        return { index: anchor.index, bytes, logBytes: this.logBytesAfter(anchor.index) ?? 0 };
+      },
+      describeSyncLimit: () => (options.compactsLog ? deps.describeSyncLimit() : null),
+      warn: (text) => this.#warn(text),
     });
     this.#quarantine = new Quarantine(options.divergenceSpan, {
       context,
@@ -553,7 +567,12 @@ export class Checkpointer {
       this.#damageWatch.cancel();
     } else {
       this.#keptCheckpoints.retain(this.#countToKeep());
-      inMs = Math.min(inMs, this.#keptCheckpoints.poll(now), this.#pruner.poll(now));
+      inMs = Math.min(
+        inMs,
+        this.#keptCheckpoints.poll(now),
+        this.#pruner.poll(now),
+        this.compactionWatch.poll(now),
+      );
       // A checkpoint in progress may be about to replace the damaged one.
       if (!this.isQuarantined && this.#writer.isIdle && this.#checkpointsInLog.openMarker === null)
         inMs = Math.min(inMs, this.#damageWatch.poll(now));

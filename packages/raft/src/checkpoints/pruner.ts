@@ -35,7 +35,10 @@ export class Pruner {
   #sizeEstimator = new LogSizeEstimator();
   #prunedThrough = 0 as Index;
   #busy = false;
+  #hasFailed = false;
   #nextPollAt = 0;
+  /** The checkpoints that have allowed more compaction while the log has started after `base`, and what the last one has allowed. */
+  #missed = { count: 0, base: 0, bound: 0 };
 
   constructor(keepBytes: number, deps: PrunerDeps) {
     this.#keepBytes = keepBytes;
@@ -50,6 +53,24 @@ export class Pruner {
   /** True while the store is compacting the log. */
   get isBusy(): boolean {
     return this.#busy;
+  }
+
+  /** True if the store has failed the last compaction. */
+  get hasFailed(): boolean {
+    return this.#hasFailed;
+  }
+
+  /** The number of checkpoints that have allowed more compaction since the log was last compacted. */
+  get missedCount(): number {
+    return this.#missed.base === this.prunedThrough ? this.#missed.count : 0;
+  }
+
+  /** Called when the newest agreed checkpoint has changed. */
+  onCheckpoint(): void {
+    const [base, bound] = [this.prunedThrough, this.#maxPrunableIndex()];
+    if (bound > Math.max(base, this.#missed.bound))
+      this.#missed = { count: this.missedCount + 1, base, bound };
+    this.requestPoll();
   }
 
   onEntryApplied(index: Index, bytes: number): void {
@@ -115,6 +136,7 @@ export class Pruner {
     this.#busy = true;
     this.#deps.driver.prune(through, (error) => {
       this.#busy = false;
+      this.#hasFailed = error !== null;
       // If the disk is full, a later `poll` retries.
       if (error === null) {
         this.#prunedThrough = through;

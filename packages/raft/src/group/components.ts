@@ -32,6 +32,7 @@ import type { Bonds } from '../peers/bonds.ts';
 import type { PeerWire } from '../peers/peer-wire.ts';
 import type { GenerationExchange } from '../rollback/generation-exchange.ts';
 import type { RollbackDetector } from '../rollback/rollback-detector.ts';
+import type { CommitWatch } from '../status/commit-watch.ts';
 import type { GroupEvents } from '../status/events.ts';
 import type { Health } from '../status/health.ts';
 import type { NodeState } from '../status/node-state.ts';
@@ -103,6 +104,7 @@ export interface ReplicaComponents {
   readonly installer: Installer | null;
   readonly skips: CommandSkipper;
   readonly work: ReplicaWork;
+  readonly commitWatch: CommitWatch;
   readonly stallDetector: StallDetector;
   readonly stalls: MemberStalls;
   /** Leader only: returns the members that keep a newer machine version from becoming active. */

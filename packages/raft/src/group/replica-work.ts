@@ -3,13 +3,23 @@ import type { ReplayLag } from '../checkpoints/replay-lag.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { Applier } from '../machine/applier.ts';
 import type { SkipsInLog } from '../machine/skips-in-log.ts';
+import { awaitsFollowers } from '../status/commit-watch.ts';
 import type { WorkSample, WorkSource } from '../status/stall-detector.ts';
 
 /** The components whose progress is measured. */
 export interface ReplicaWorkDeps {
   readonly driver: Pick<
     Driver,
-    'commit' | 'syncSession' | 'durable' | 'lacksEntries' | 'isDiskFull' | 'pendingWrites' | 'finishedWrites'
+    | 'leads'
+    | 'term'
+    | 'termAt'
+    | 'commit'
+    | 'syncSession'
+    | 'durable'
+    | 'lacksEntries'
+    | 'isDiskFull'
+    | 'pendingWrites'
+    | 'finishedWrites'
   >;
   readonly applier: Pick<Applier, 'at' | 'paused' | 'stopped'>;
   readonly checkpoints: Pick<
@@ -72,7 +82,12 @@ export class ReplicaWork implements WorkSource {
   }
 
   get isBusy(): boolean {
-    return this.#mustStore() || this.#mustApply() || this.#mustWriteCheckpoint();
+    return (
+      this.#mustStore() ||
+      this.#mustApply() ||
+      this.#mustWriteCheckpoint() ||
+      awaitsFollowers(this.#deps.driver)
+    );
   }
 
   sample(): ReturnType<WorkSource['sample']> {

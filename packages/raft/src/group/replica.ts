@@ -28,6 +28,7 @@ import { VersionRaiser } from '../machine/version-raiser.ts';
 import { MemberReports } from '../members/member-reports.ts';
 import { MemberStalls } from '../members/member-stalls.ts';
 import { MIN_FORMAT_2_PROTOCOL } from '../members/presences.ts';
+import { CommitWatch } from '../status/commit-watch.ts';
 import { StallDetector } from '../status/stall-detector.ts';
 import { ClockWatch } from './clock-watch.ts';
 import type { GroupComponents, ReplicaComponents } from './components.ts';
@@ -49,6 +50,7 @@ export class Replica implements ReplicaComponents {
   readonly skips: CommandSkipper;
   readonly work: ReplicaWork;
   readonly stallDetector: StallDetector;
+  readonly commitWatch: CommitWatch;
   readonly stalls: MemberStalls;
   readonly #group: GroupComponents;
   readonly #skipsInLog: SkipsInLog;
@@ -97,12 +99,14 @@ export class Replica implements ReplicaComponents {
     this.stallDetector = new StallDetector(group.platform.clock, progressSampleMs(timing), this.work, () =>
       this.#onProgressSampled(),
     );
+    this.commitWatch = new CommitWatch(driver, progressSampleMs(timing), (text) => group.note('warn', text));
     this.stalls = new MemberStalls(group, driver, timing);
   }
 
   #onProgressSampled(): void {
     const { memory, self } = this.#group;
     this.stalls.onOwnVerdict(/* mark: own-stall */ this.stallDetector.stall);
+    this.commitWatch.sample();
     // The snapshot of a stuck checkpoint may be what fills the memory, and a full voter makes the whole group refuse writes.
     if (this.stallDetector.checkpointWaitsFor !== null && memory.isAtLimit(self))
       this.checkpoints?.freeMemory();
@@ -249,6 +253,7 @@ export class Replica implements ReplicaComponents {
       },
       isCaughtUp: () => group.nodeState.online && this.driver.syncSession === null,
       safeToPrune: () => group.sync?.safeToPrune() ?? null,
+      describeSyncLimit: () => group.sync?.compactionLimit ?? null,
       quarantine: (why) => group.shutdown.quarantine(why),
       emit: (what) => group.events.emit({ type: 'checkpoint', ...what }),
     });

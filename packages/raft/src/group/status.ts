@@ -111,12 +111,14 @@ function describeTrouble(group: GroupComponents, machineFailure: MachineFailureS
   if (failure !== null) return `cannot catch up: ${failure.message}`;
   const doubt = describePossibleLogLoss(group);
   const cause = doubt ?? describeNonMembership(group);
-  const { stall = null, checkpointWaitsFor = null } = health.isEnded
-    ? {}
-    : (group.replica?.stallDetector ?? {});
+  const replica = health.isEnded ? null : group.replica;
+  const { stall = null, checkpointWaitsFor = null } = replica?.stallDetector ?? {};
   if (stall !== null) return cause === null ? describeStall(stall) : `${cause}; ${describeStall(stall)}`;
-  const uncompacted = checkpointWaitsFor && `its log is not compacted: it waits for ${checkpointWaitsFor}`;
-  return cause ?? view.slowness ?? alarm ?? divergence ?? uncompacted;
+  const uncompacted =
+    checkpointWaitsFor === null
+      ? (replica?.checkpoints?.compactionWatch.trouble ?? null)
+      : `its log is not compacted: it waits for ${checkpointWaitsFor}`;
+  return cause ?? replica?.commitWatch.trouble ?? view.slowness ?? alarm ?? divergence ?? uncompacted;
 }
 
 /** Describes what an uninitialized node is waiting for, when the node will not bootstrap a cluster itself. */

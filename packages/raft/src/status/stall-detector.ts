@@ -18,7 +18,7 @@ export interface WorkSample {
 
 /** The work that a replica has to finish. */
 export interface WorkSource {
-  /** False if `sample` would find no work. It is read in every event loop turn. */
+  /** False if there is no reason to take samples. It is read in every event loop turn. */
   readonly isBusy: boolean;
   /** Returns null for each kind of work that is finished. */
   sample(): Readonly<Record<StallStatus['work'] | 'checkpoint', WorkSample | null>>;

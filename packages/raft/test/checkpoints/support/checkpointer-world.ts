@@ -148,6 +148,7 @@ export class CheckpointerNode {
         sync: () => null,
       },
       isCaughtUp: () => true,
+      describeSyncLimit: () => null,
       safeToPrune: () => this.safeToPrune,
       quarantine: (why) => {
         this.quarantined = why?.at ?? null;
