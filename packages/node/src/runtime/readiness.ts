@@ -104,6 +104,8 @@ export function whyWaiting(status: GroupStatus | null): string {
   }
   // For a member, its own diagnosis is more useful than a peer's refusal.
   if (role !== 'blank' && trouble !== null) return trouble;
+  if (status.voter && status.members.length === 1)
+    return 'it is the only member, and has not elected itself yet';
   const refusal = findRefusal(status);
   if (refusal !== null) return `${refusal.address}: ${refusal.code} ${refusal.detail}`;
   return trouble ?? 'it cannot reach a leader';

@@ -71,9 +71,11 @@ async function readBarrier(group: AnyGroup, clock: Clock, timeoutMs: number): Pr
 }
 
 function barrierTimeoutError(status: GroupStatus, timeoutMs: number): SmaltiError {
+  const awaited =
+    status.voter && status.members.length === 1 ? "this node's log" : 'a majority of the voters';
   const cause = status.stall
     ? `because this node is stalled: it waits for ${status.stall.waitsFor}`
-    : `waiting for a majority of the voters, which a checkpoint needs${catchUpHint(status)}`;
+    : `waiting for ${awaited}, which a checkpoint needs${catchUpHint(status)}`;
   return new SmaltiError('TIMEOUT', `timed out after ${timeoutMs} ms ${cause}`);
 }
 

@@ -29,7 +29,7 @@ import type { CheckpointEvent, CheckpointStatus } from '../api/checkpoints.ts';
 import type { QuarantineReason } from '../api/errors.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { Driver } from '../driver/driver.ts';
-import { isVoter } from '../engine/state/quorum.ts';
+import { hasQuorum, isVoter } from '../engine/state/quorum.ts';
 import type { SkipsInLog } from '../machine/skips-in-log.ts';
 import type { MemberReports } from '../members/member-reports.ts';
 import { Agreement } from './agreement.ts';
@@ -100,6 +100,8 @@ const NO_AGREEMENT_REASONS = {
   disputed: 'the replicas did not agree on it',
   abandoned:
     'too few voters completed it, or a command before it was skipped. Check that the voters are running, and read their logs',
+  abandonedAlone:
+    'this node did not complete it, or a command before it was skipped. Read its earlier warnings',
 };
 
 /** Manages a group's checkpoints on one node. It records entries as they are applied, and acts at the end of the event loop turn. */
@@ -334,7 +336,8 @@ export class Checkpointer {
       return;
     }
     this.#deps.emit({ stage: verdict, marker: at });
-    const why = `was ${verdict}: ${NO_AGREEMENT_REASONS[verdict]}`;
+    const isSoleVoter = hasQuorum(closed.configuration, (key) => key === this.#deps.context.self);
+    const why = `was ${verdict}: ${NO_AGREEMENT_REASONS[isSoleVoter && verdict === 'abandoned' ? 'abandonedAlone' : verdict]}`;
     this.#warn(`the checkpoint at ${at.index} ${why}`);
     this.#writer.cancel(at);
     this.#keptCheckpoints.scheduleDeletion(at);

@@ -17,14 +17,14 @@ export class LeaderlessWatch {
   }
 
   /** Records an election timeout after which this node is connected to a quorum, but knows no leader. */
-  record(now: number, commit: number): void {
+  record(now: number, commit: number, isSoleVoter: boolean): void {
     if (commit !== this.#lastTimeout.commit || now - this.#lastTimeout.at > this.#spanMs)
       this.#timeoutCount = 0;
     this.#lastTimeout = { at: now, commit };
     if (++this.#timeoutCount !== LEADERLESS_TIMEOUTS) return;
-    this.#warn(
-      `this node has had no stable leader for ${this.#spanMs} ms, although it is connected to a majority of the voters: ` +
-        'check the status of each node, and that large packets pass between all nodes (MTU)',
-    );
+    const advice = isSoleVoter
+      ? 'it is the only voter: check its status, its disk, and what else runs in its process'
+      : 'it is connected to a majority of the voters: check the status of each node, and that large packets pass between all nodes (MTU)';
+    this.#warn(`this node has had no stable leader for ${this.#spanMs} ms, although ${advice}`);
   }
 }

@@ -112,7 +112,9 @@ export class Membership {
     this.#addressQueryTimer = new Retry(platform.clock, timing.electionMaxMs, () => {
       if (!this.#isLeaderless()) return;
       const { configuration, view } = context.consensus;
-      if (hasQuorum(configuration, isConnected)) leaderless.record(platform.clock.now(), view?.commit ?? 0);
+      const isSoleVoter = hasQuorum(configuration, (key) => key === context.self);
+      if (hasQuorum(configuration, isConnected))
+        leaderless.record(platform.clock.now(), view?.commit ?? 0, isSoleVoter);
       this.#requests.queryAddresses();
       this.#queryAddressesIfLeaderless();
     });

@@ -10,6 +10,16 @@ it.each([
 ])('logs $expected warnings for $what', ({ timeouts, everyMs, commits, expected }) => {
   const warnings: string[] = [];
   const watch = new LeaderlessWatch(1_000, (text) => warnings.push(text));
-  for (let i = 0; i < timeouts; i++) watch.record(i * everyMs, i * commits);
+  for (let i = 0; i < timeouts; i++) watch.record(i * everyMs, i * commits, false);
   expect(warnings).toHaveLength(expected);
 });
+
+it.each([false, true])(
+  'gives advice about peers only if there are other voters (sole voter: %s)',
+  (isSoleVoter) => {
+    const warnings: string[] = [];
+    const watch = new LeaderlessWatch(1_000, (text) => warnings.push(text));
+    for (let i = 0; i < 10; i++) watch.record(i * 1_000, 0, isSoleVoter);
+    expect(warnings.map((text) => /MTU|majority|each node/.test(text))).toEqual([!isSoleVoter]);
+  },
+);
