@@ -65,6 +65,6 @@ export class CompactionWatch {
         : syncLimit;
     const { index, bytes, logBytes } = this.#deps.newest();
     if (logBytes < MAX_MISSED_CHECKPOINTS * Math.max(rules.everyBytes, bytes)) return null;
-    return `it has no new agreed checkpoint for the ${logBytes} bytes after entry ${index}. Check the checkpoints in each voter's status, and its warnings`;
+    return `it has no new agreed checkpoint after entry ${index}. Check checkpoints in the status, and earlier warnings`;
   }
 }
