@@ -2,7 +2,7 @@ import type { StateMachine } from '@smalti/core';
 import type { Member as Node, Protocols } from '@smalti/node';
 import type { AllSettings } from '@smalti/node/internal';
 import type { Simulation } from '@smalti/simulator';
-import { TestHosts, TestNode } from 'smalti/internal';
+import { TestClient, TestHosts, TestNode } from 'smalti/internal';
 import { type Replica, ScriptedCluster } from './scripted-cluster.ts';
 import { WireTap } from './wire-tap.ts';
 
@@ -106,6 +106,11 @@ export class WholeCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> extend
     };
     this.members.set(id, member as WholeMember<C, Q, R, Machine>);
     return this.member(id);
+  }
+
+  /** Starts a client of one node, and returns its API. */
+  connect(id: string): Promise<unknown> {
+    return new TestClient(`client of ${id}`, this.#hosts).start([id], {});
   }
 
   kill(id: string): void {

@@ -49,6 +49,8 @@ export class WireTap {
   readonly peakQueued: Record<Lane, number> = { control: 0, bulk: 0 };
   /** The nodes that advertise group protocol 2 from their next start, so that their peers treat them as release 0.2.0. */
   readonly oldProtocolNodes = new Set<string>();
+  /** Replaces the protocol that those nodes advertise. */
+  oldProtocol = 2;
   /** Receives each arriving message. A test may replace it, to delay or repeat `deliver` as a real transport might. */
   arrive = (deliver: () => void, _lane: Lane, _bytes: Uint8Array): void => deliver();
   readonly #clock: { readonly now: number };
@@ -92,7 +94,7 @@ export class WireTap {
     events: BondEvents,
     from: string,
   ): TransportGroup {
-    const local = () => ({ ...credentials.local(), protocol: { min: 1, max: 2 } });
+    const local = () => ({ ...credentials.local(), protocol: { min: 1, max: this.oldProtocol } });
     const shown = this.oldProtocolNodes.has(from) ? { ...credentials, local } : credentials;
     return tappedGroup((tapped) => transport.attach(shown, tapped), events, {
       arrive: (_, lane, bytes, deliver) => this.arrive(() => deliver(bytes), lane, bytes),

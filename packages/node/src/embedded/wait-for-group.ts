@@ -4,7 +4,7 @@ import type { AnyGroup } from '../machine/node-machine.ts';
 
 /** How often a process that waits for its group logs the reason. */
 const LOG_INTERVAL_MS = 5_000;
-/** How long a sole member waits for the entry that activates its machine's newest version. */
+/** How long a sole member waits for the entry that activates its machine's newest version, unless it is still storing that entry. */
 const VERSION_WAIT_MS = 5_000;
 /** Warning codes that are expected while processes start one after another. */
 const EXPECTED_WARNINGS: ReadonlySet<unknown> = new Set(['LINK_LOST', 'UNKNOWN_GROUP']);
@@ -108,8 +108,9 @@ export async function waitForVersion(
     try {
       await group.when.reaches('applied', applied.index + 1, options);
     } catch (error) {
-      if (error instanceof SmaltiError && error.code === 'TIMEOUT') return;
-      throw error;
+      if (!(error instanceof SmaltiError && error.code === 'TIMEOUT')) throw error;
+      const status = group.status();
+      if (status.trouble !== null || status.applied.index >= status.log.last) return;
     }
   }
 }

@@ -157,7 +157,9 @@ export class CallQueue<Command, Query, Result> {
     }
     const mayAwaitVersion =
       now <
-      call.calledAt + Math.min(DEFAULT_CALL_TIMEOUT_MS, call.options.timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS);
+        call.calledAt +
+          Math.min(DEFAULT_CALL_TIMEOUT_MS, call.options.timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS) ||
+      gateway.isActivating;
     const verdict = this.#window.admit({
       command: request.command as Command,
       bytes,
@@ -227,7 +229,10 @@ export class CallQueue<Command, Query, Result> {
     if (verdict?.refused === 'version') {
       // The calls behind this one were delayed by this call and not by the group, so restart their no-progress timeout.
       this.#progressAt = now;
-      this.#fail(call, gateway.errorOf(verdict));
+      this.#fail(
+        call,
+        gateway.isActivating ? gateway.activationError('TIMEOUT', verdict) : gateway.errorOf(verdict),
+      );
       return;
     }
     const text = `timed out after ${Math.round(now - call.calledAt)} ms waiting behind earlier calls; the call was not sent${this.#deps.timeoutHint?.() ?? ''}`;

@@ -14,6 +14,7 @@ import {
 } from '@smalti/keyspace';
 import { nodeRandom } from '@smalti/platform-node';
 import { GroupError, timingScale } from '@smalti/raft';
+import { hasProtocol1Peer } from '@smalti/raft/internal';
 import { isKeyspace } from '../machine/node-machine.ts';
 import { memoryAdvice, memoryTrouble, UNSHARED_FRACTION } from '../service/kv-memory.ts';
 import type { NodeService } from '../service/node-service.ts';
@@ -105,6 +106,21 @@ export class Gateway<Command = KvCommand> {
     if (this.#machineVersion < (machine.version ?? 1))
       this.#machineVersion = group?.status().machineVersion.inForce ?? 1;
     return this.#machineVersion;
+  }
+
+  /**
+   * True while a new group has not left its first machine version, and nothing suggests that a member runs an older program. That takes a
+   * report from every member and a commit, and so has no bound in time.
+   */
+  get isActivating(): boolean {
+    const { group, machine } = this.#deps;
+    const oldest = machine.oldestVersion ?? 1;
+    if (group == null || this.version > oldest || (machine.version ?? 1) === oldest) return false;
+    // Every release after 0.1.0 supports a later version of the keyspace.
+    if (isKeyspace(machine)) return !hasProtocol1Peer(group);
+    // The log of a new group has its genesis entry, and at most one empty entry for each term.
+    const { applied, term, log, leader } = group.status();
+    return applied.index <= term + 1 && (leader === null || applied.term < term || applied.index < log.last);
   }
 
   /**
@@ -301,8 +317,23 @@ export class Gateway<Command = KvCommand> {
     this.#deps.metrics?.meter.count('group.errors', 1, { code: REFUSAL_CODES[refused] });
   }
 
+  /** Counts and returns the error for a call that fails while {@link isActivating} is true. */
+  activationError(
+    code: 'OFFLINE' | 'TIMEOUT',
+    { op, version }: { op: string; version: number },
+  ): SmaltiError {
+    this.#deps.metrics?.meter.count('group.errors', 1, { code });
+    const advice =
+      this.#deps.group?.status().members.length === 1
+        ? 'try again'
+        : "try again, and check that every member is running; see machineVersion in the leader's status";
+    const text = `${op} ${code === 'TIMEOUT' ? 'timed out waiting for' : 'needs'} version ${version} of the state machine, which is not active yet: ${advice}`;
+    return new GroupError(code, text, { outcome: 'not-applied', retryable: true });
+  }
+
   /** Counts a refusal, and returns the error for its caller. */
   errorOf(refusal: Refusal): SmaltiError {
+    if (refusal.refused === 'version' && this.isActivating) return this.activationError('OFFLINE', refusal);
     this.count(refusal);
     if (refusal.refused === 'machine')
       return new GroupError(REFUSAL_CODES.machine, refusal.cause.message, {

@@ -20,7 +20,7 @@ export interface OfferedCommand<Command> {
   readonly bytes: number;
   /** The time that the command has left. Default: the group's default timeout. */
   readonly timeoutMs?: number;
-  /** False once the command has waited long enough for a newer machine version. A new group reaches the newest one within moments. */
+  /** False once the command has waited long enough for a newer machine version. */
   readonly mayAwaitVersion: boolean;
   /** See {@link Gateway.admit}. */
   readonly isLimited?: boolean;

@@ -1,4 +1,5 @@
 import { SmaltiError } from '@smalti/core';
+import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
 import { LOGGED_MESSAGES_SINCE, type NotificationSink, READ_BARRIER } from '@smalti/keyspace';
 import { nodeRandom } from '@smalti/platform-node';
 import type { GroupTopics, TopicMessageId, TopicPeer } from '@smalti/raft';
@@ -20,7 +21,7 @@ import {
 
 /** The machine version from which every member supports pub/sub. */
 const TOPICS_MIN_VERSION = 4;
-/** A new group reaches the newest machine version within moments. The first calls wait this long for it. */
+/** The first calls wait this long for that version, in case an upgrade is just ending. */
 const VERSION_WAIT_MS = 2_000;
 /** How long a subscription waits for the other members. The transport closes the connection to a dead member before this timeout. */
 const SUBSCRIBE_TIMEOUT_MS = 10_000;
@@ -103,7 +104,11 @@ export class TopicBroker {
   async ready(): Promise<void> {
     if (/* mark: broker-is-ready */ this.isReady) return;
     await /* mark: broker-read-barrier */ this.#deps.group?.query(READ_BARRIER, 'strong');
-    this.#versionWait ??= this.#awaitVersion();
+    const gateway = gatewayOf(this.#deps);
+    await this.#waitWhile(() => gateway.isActivating, DEFAULT_CALL_TIMEOUT_MS);
+    if (gateway.isActivating)
+      throw gateway.activationError('TIMEOUT', { op: 'pub/sub', version: TOPICS_MIN_VERSION });
+    this.#versionWait ??= this.#waitWhile(() => !this.#tryStart(), VERSION_WAIT_MS);
     await this.#versionWait;
     if (this.#tryStart()) return;
     throw upgradeNeededError();
@@ -305,10 +310,11 @@ export class TopicBroker {
     );
   }
 
-  async #awaitVersion(): Promise<void> {
+  /** Tests the condition again after each applied entry. */
+  async #waitWhile(holds: () => boolean, maxMs: number): Promise<void> {
     const { group } = this.#deps;
-    const end = (group?.time ?? 0) + VERSION_WAIT_MS;
-    while (group?.time != null && group.time < end && !this.#tryStart()) {
+    const end = (group?.time ?? 0) + maxMs;
+    while (group?.time != null && group.time < end && holds()) {
       const next = group.when.reaches('applied', group.status().applied.index + 1, {
         timeoutMs: end - group.time,
       });

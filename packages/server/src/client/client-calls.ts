@@ -16,11 +16,10 @@ import { LimitedQueries } from './limited-queries.ts';
 import type { QueryOutcome } from './query-limiter.ts';
 import { type ServiceOutcome, ServiceQueries } from './service-queries.ts';
 
-/**
- * A new group reaches the newest state machine version within moments. So a command that needs a newer version than the active one waits
- * up to this long.
- */
+/** A command that needs a newer machine version than the active one waits this long, in case an upgrade is just ending. */
 const VERSION_WAIT_MS = 2_000;
+/** In a new group it waits this long. The connection then ends, and the client resends the command until its own timeout. */
+const ACTIVATION_WAIT_MS = 5_000;
 /** The maximum number of reads in flight. It limits the replies that can pile up for a client that has stopped reading its socket. */
 const MAX_READS_IN_FLIGHT = 256;
 /** The same limit for a ticket holder's queries of a service. They share one queue with all others, and are charged only after they have run. */
@@ -300,10 +299,15 @@ export class ClientCalls {
     const verdict = this.#window.admit({
       command,
       bytes,
-      mayAwaitVersion: now < arrivedAt + VERSION_WAIT_MS,
+      mayAwaitVersion:
+        now < arrivedAt + VERSION_WAIT_MS || (now < arrivedAt + ACTIVATION_WAIT_MS && gateway.isActivating),
       isLimited,
     });
     if (verdict === null) return false;
+    if (verdict.refused === 'version') {
+      this.#failWrite(id, as, gateway.errorOf(verdict));
+      return true;
+    }
     if (verdict.refused !== null) return this.#consumeSequence(id, as, gateway.errorOf(verdict));
     if (isLimited) tenant.charge(gateway.estimateMs(command));
     this.#countInFlight('writes', 1, bytes);

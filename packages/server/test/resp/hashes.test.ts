@@ -52,9 +52,9 @@ it('a transaction that watches a hash is executed unless the hash was written si
 
 it('a new cluster asks for a retry, and not for an upgrade, while it activates its machine version', async () => {
   group.machineVersion = { inForce: 1, newest: 3 };
-  Object.assign(service, { onlineMs: 100 });
+  Object.assign(service, { onlineMs: 60_000 });
   expect(await answers('HSET h a 1')).toMatch(/^-LOADING HSET needs version 3 /);
-  Object.assign(service, { onlineMs: 5_000 });
+  group.machineVersion = { inForce: 2, newest: 3 };
   client = new RawClient(port);
   expect(await answers('HSET h a 1')).toMatch(/^-ERR HSET needs version 3 /);
 });

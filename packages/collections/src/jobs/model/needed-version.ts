@@ -1,4 +1,5 @@
 import { SmaltiError } from '@smalti/core';
+import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
 import type { CallOptions } from '../../calls/call-options.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 
@@ -21,8 +22,13 @@ export function hasFeature({ client }: StoredKey, feature: Feature): boolean {
 
 /** A node of an older release can neither decode the newer operations nor compute an interval, so they must not be sent to it. */
 export async function demandFeature(at: StoredKey, feature: Feature, options: CallOptions): Promise<void> {
+  const { client } = at;
+  const deadline = client.clock.now() + (options.timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS);
   // This process may not know the active version yet.
-  await at.nothing(options);
+  let { at: index } = await at.nothing(options);
+  // A new group is at version 1 until every member has reported its newest version.
+  while (client.machineVersion?.() === 1)
+    await client.reaches(++index, { ...options, timeoutMs: Math.max(0, deadline - client.clock.now()) });
   checkFeature(at, feature);
 }
 

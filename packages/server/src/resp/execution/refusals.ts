@@ -5,9 +5,6 @@ import { LOADING_ERROR } from './writes.ts';
 /** The reply to a client that has not authenticated. */
 export const NO_AUTH = failure('NOAUTH Authentication required.');
 
-/** The time that a new cluster gets to activate its machine version, before a refusal asks for an upgrade. */
-const VERSION_ACTIVATION_MS = 5_000;
-
 /**
  * Returns an error reply if the arity is wrong, the client has not authenticated, or the active state machine version is too old;
  * otherwise null.
@@ -31,12 +28,9 @@ export function refuseVersion(
   // A node that is still replaying its log reports an old version, so only an online node may blame the group.
   if (connection.handle === null || !connection.service.online) return LOADING_ERROR;
   // A new cluster is online at version 1 until every member has reported its newest version.
-  if (
-    connection.server.machineVersion === 1 &&
-    (connection.service.onlineMs ?? VERSION_ACTIVATION_MS) < VERSION_ACTIVATION_MS
-  )
+  if (connection.server.gateway.isActivating)
     return failure(
-      `LOADING ${what} needs version ${since} of the state machine, which is not active yet; try again in a moment`,
+      `LOADING ${what} needs version ${since} of the state machine, which is not active yet; try again in a moment, or see machineVersion in /status`,
     );
   return failure(
     `ERR ${what} needs version ${since} of the state machine: upgrade all members first; see machineVersion in /status`,
