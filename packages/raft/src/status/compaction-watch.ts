@@ -1,6 +1,3 @@
-import type { MarkerRules } from './marker-policy.ts';
-import type { Pruner } from './pruner.ts';
-
 const CHECK_INTERVAL_MS = 5_000;
 /** The report is due after this many checks in a row, which take five minutes. The pause of a process counts as one check. */
 const MAX_OVERDUE_CHECKS = 60;
@@ -9,8 +6,13 @@ const MAX_MISSED_CHECKPOINTS = 3;
 
 /** The dependencies of {@link CompactionWatch}. */
 export interface CompactionWatchDeps {
-  readonly rules: Pick<MarkerRules, 'everyBytes'>;
-  readonly pruner: Pick<Pruner, 'prunedThrough' | 'missedCount' | 'hasFailed' | 'isBusy'>;
+  readonly rules: { readonly everyBytes: number };
+  readonly pruner: {
+    readonly prunedThrough: number;
+    readonly missedCount: number;
+    readonly hasFailed: boolean;
+    readonly isBusy: boolean;
+  };
   /** Returns the index and the size of the newest agreed checkpoint, and the size of the applied log after it. */
   newest(): { readonly index: number; readonly bytes: number; readonly logBytes: number };
   /** Returns what the sync strategies have last answered, or null if this node is set up to keep its whole log. */
