@@ -1698,9 +1698,18 @@ importers:
       '@smalti/wire':
         specifier: workspace:^
         version: link:../../packages/wire
+      '@types/express-session':
+        specifier: 'catalog:'
+        version: 1.19.0
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
+      create-smalti-plugin:
+        specifier: workspace:^
+        version: link:../../packages/create-smalti-plugin
+      express-session:
+        specifier: 'catalog:'
+        version: 1.19.0
       smalti:
         specifier: workspace:^
         version: link:../../packages/smalti
@@ -1710,6 +1719,9 @@ importers:
       vitest:
         specifier: 'catalog:'
         version: 5.1.1(@opentelemetry/api@1.10.0)(@types/node@24.19.2)(@vitest/coverage-v8@5.1.1)(vite@8.3.8(@types/node@24.19.2)(esbuild@0.28.2)(yaml@2.9.1))
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
 
   tooling/config:
     devDependencies:

@@ -244,3 +244,21 @@ export const VERSION_6_CALLS: readonly object[] = [
   { op: 'pauseschedule', name: 'a', id: 'a', paused: true },
   { op: 'expirenew', key: 'list', size: 3, at: 2e12 },
 ];
+
+/** The fields that release 0.6.0 added to requests. */
+export const VERSION_7_REQUESTS: readonly object[] = [
+  { id: 1, write: { sequence: 7, command: hex('01'), given: hex('0d'), sentAtIndex: 16 } },
+  { id: 2, write: { sequence: 8, command: hex('01'), given: hex('') } },
+  { id: 3, read: { query: hex('02'), given: hex('0e') } },
+];
+
+/** The field that release 0.6.0 added to a node's frames. */
+export const VERSION_7_FRAMES: readonly object[] = [
+  { replies: [], applied: 10, time: 1.5, online: false, caughtUp: [], stalled: true },
+];
+
+/** Calls of machine version 7 that random arguments hardly make succeed. */
+export const VERSION_7_CALLS: readonly object[] = [
+  { op: 'openbatch', name: 'a', keepMs: 60_000 },
+  { ...LINKED_PUT, op: 'putstrict', batch: BATCH },
+];

@@ -3,6 +3,7 @@ import type { Stored } from '../released/0.2.0/library/stored.ts';
 import type { Stored as ClientStored } from '../released/0.3.0/library/stored.ts';
 import type { Stored as Version5Stored } from '../released/0.4.0/library/stored.ts';
 import type { Stored as Version6Stored } from '../released/0.5.0/library/stored.ts';
+import type { Stored as Version7Stored } from '../released/0.6.0/library/stored.ts';
 
 /** The value at a key. Keys and values are latin1, with one character per byte. */
 export interface Item {
@@ -39,6 +40,8 @@ export interface StoredFacts {
   readonly version5?: { readonly checkpoint: Version5Stored; readonly log: Version5Stored };
   /** The same for what machine version 6 added. */
   readonly version6?: { readonly checkpoint: Version6Stored; readonly log: Version6Stored };
+  /** The same for what machine version 7 added. */
+  readonly version7?: { readonly checkpoint: Version7Stored; readonly log: Version7Stored };
   /** A calendar time between two entries of the archived log, and the content at that time. */
   readonly point?: { readonly time: number; readonly content: Content };
 }

@@ -6,6 +6,7 @@ import type { Api as Api2 } from '../released/0.2.0/library/member.ts';
 import type { Api as Api3 } from '../released/0.3.0/library/member.ts';
 import type { Api as Api4 } from '../released/0.4.0/library/member.ts';
 import type { Api as Api5 } from '../released/0.5.0/library/member.ts';
+import type { Api as Api6 } from '../released/0.6.0/library/member.ts';
 import { findRelease, RELEASES, type Release, recordedFile, releasedPackage } from './released.ts';
 
 type Functions = Readonly<Record<string, (...args: never[]) => unknown>>;
@@ -37,6 +38,7 @@ export const LIBRARY_0_2 = libraryProgram<Api2>('0.2.0');
 export const LIBRARY_0_3 = libraryProgram<Api3>('0.3.0');
 export const LIBRARY_0_4 = libraryProgram<Api4>('0.4.0');
 export const LIBRARY_0_5 = libraryProgram<Api5>('0.5.0');
+export const LIBRARY_0_6 = libraryProgram<Api6>('0.6.0');
 
 interface Reply {
   readonly id: number;
@@ -87,7 +89,7 @@ export class LibraryProcess<Api extends Functions = Api2> implements AsyncDispos
   }
 
   /** Starts a process that connects to the running servers of a cluster as a client. */
-  static async connect<Api extends Api3 | Api4 | Api5>(
+  static async connect<Api extends Api3 | Api4 | Api5 | Api6>(
     program: Program<Api>,
     cluster: Cluster,
   ): Promise<LibraryProcess<Api>> {

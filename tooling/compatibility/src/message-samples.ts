@@ -108,6 +108,12 @@ export const HANDSHAKES: readonly object[] = [
   { kind: 'refuse', code: 'WRONG_CLUSTER', detail: 'another cluster', quiet: true },
 ];
 
+/** The handshake of a node whose group has checkpoint format 2, and so demands protocol 4. */
+export const PROTOCOL_4_HANDSHAKE: object = {
+  ...HANDSHAKES[0],
+  identity: { ...IDENTITY, protocol: { min: 4, max: 4 } },
+};
+
 /** The messages and fields that protocol 2 added, in the form that `encodeMessage` takes. */
 export const PROTOCOL_2_MESSAGES: readonly object[] = [
   { type: 'greeting', known: { number: 7, nonce: id('e1', 8) }, term: 3, founders: ['n1', 'n2', 'n3'] },
@@ -208,7 +214,7 @@ export const COMPRESSION_MESSAGES: readonly object[] = [
   { type: 'sync-receipt', id: 0xffff_ffff },
 ];
 
-/** The optional fields that later releases added to the messages of protocol 3, by release. */
+/** The optional fields that later releases added to the messages of protocol 3, by release. Protocol 4 has the same messages. */
 export const LATER_FIELDS: Readonly<Record<string, readonly object[]>> = {
   '0.5.0': [
     {
@@ -221,6 +227,28 @@ export const LATER_FIELDS: Readonly<Record<string, readonly object[]>> = {
       lostAll: false,
     },
     { type: 'checkpoint-report', cut: null, format: 1, machine: 6, wanted: 801, failed: null, gaveUp: 800 },
+  ],
+  '0.6.0': [
+    {
+      type: 'presence',
+      leaving: false,
+      discovered: [],
+      permitted: true,
+      observer: false,
+      stalled: true,
+      applied: 802,
+    },
+    { type: 'forward-reply', term: 4, id: 5, first: 0, rejected: 2, reason: 'not a command' },
+    ...['all', 'hold', '6b6579'].map((convertTo) => ({
+      type: 'checkpoint-report',
+      cut: null,
+      format: 2,
+      machine: 7,
+      wanted: 801,
+      failed: null,
+      convertTo,
+      requested: 799,
+    })),
   ],
 };
 

@@ -16,6 +16,9 @@ import {
   VERSION_6_CALLS,
   VERSION_6_FRAMES,
   VERSION_6_SETUP,
+  VERSION_7_CALLS,
+  VERSION_7_FRAMES,
+  VERSION_7_REQUESTS,
 } from './call-samples.ts';
 import { fromHex, type RecordedMessage, toHex, withBytes } from './record-messages.ts';
 import { addedUpTo, hasClient, type Release, recordJson } from './released.ts';
@@ -124,20 +127,29 @@ export async function recordCalls(release: Release, source: string): Promise<voi
   const proto = readFileSync(join(source, 'packages', 'client', 'proto', 'client.proto'), 'utf8');
   const nodeFrames = [
     ...NODE_FRAMES,
-    ...addedUpTo(release, { '0.4.0': VERSION_5_FRAMES, '0.5.0': VERSION_6_FRAMES }).flat(),
+    ...addedUpTo(release, {
+      '0.4.0': VERSION_5_FRAMES,
+      '0.5.0': VERSION_6_FRAMES,
+      '0.6.0': VERSION_7_FRAMES,
+    }).flat(),
   ];
-  const samples = JSON.stringify([{ requests: REQUESTS }, nodeFrames]).toLowerCase();
+  const requests = [...REQUESTS, ...addedUpTo(release, { '0.6.0': VERSION_7_REQUESTS }).flat()];
+  const samples = JSON.stringify([{ requests }, nodeFrames]).toLowerCase();
   for (const [, field = ''] of proto.matchAll(/(\w+) = \d+;/g))
     assert.ok(
       samples.includes(`"${field.replaceAll('_', '')}":`),
       `no sample in call-samples.ts has the field ${field}`,
     );
-  const laterCalls = addedUpTo(release, { '0.4.0': VERSION_5_CALLS, '0.5.0': VERSION_6_CALLS }).flat();
+  const laterCalls = addedUpTo(release, {
+    '0.4.0': VERSION_5_CALLS,
+    '0.5.0': VERSION_6_CALLS,
+    '0.6.0': VERSION_7_CALLS,
+  }).flat();
   const kept: RecordedCalls = {
     machineVersion: version,
     setup,
     calls: [...drawn, ...[...CALLS, ...laterCalls].map(keep)],
-    requests: REQUESTS.map((message) => ({ message, bytes: toHex(encodeClientFrame([withBytes(message)])) })),
+    requests: requests.map((message) => ({ message, bytes: toHex(encodeClientFrame([withBytes(message)])) })),
     nodeFrames: nodeFrames.map((message) => ({
       message,
       bytes: toHex(encodeNodeFrame(withBytes(message))),

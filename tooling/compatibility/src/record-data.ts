@@ -16,13 +16,22 @@ import type { Stored } from '../released/0.2.0/library/stored.ts';
 import type { Stored as ClientStored } from '../released/0.3.0/library/stored.ts';
 import type { Stored as Version5Stored } from '../released/0.4.0/library/stored.ts';
 import type { Stored as Version6Stored } from '../released/0.5.0/library/stored.ts';
+import type { Stored as Version7Stored } from '../released/0.6.0/library/stored.ts';
 import { ALL_BYTES, call, readContent, type StoredFacts, withClient } from './content.ts';
-import { LIBRARY_0_2, LIBRARY_0_3, LIBRARY_0_4, LIBRARY_0_5, LibraryProcess } from './library-process.ts';
+import {
+  LIBRARY_0_2,
+  LIBRARY_0_3,
+  LIBRARY_0_4,
+  LIBRARY_0_5,
+  LIBRARY_0_6,
+  LibraryProcess,
+} from './library-process.ts';
 import {
   hasClient,
   hasLibrary,
   hasVersion5,
   hasVersion6,
+  hasVersion7,
   pack,
   type Release,
   recordedFile,
@@ -64,7 +73,8 @@ export async function recordData(release: Release): Promise<void> {
     joining: true,
     checkpoints: CHECKPOINT_OPTIONS,
     timing: TIMING,
-    flags: ['--policy', 'none'],
+    // On a busy machine, the slow script exceeds the default limit.
+    flags: ['--policy', 'none', ...(hasVersion5(release) ? ['--script-time-limit', '4s'] : [])],
   });
   try {
     const folder = join(scratch, 'data');
@@ -168,6 +178,13 @@ async function makeData(
     await using writer = await LibraryProcess.connect(LIBRARY_0_5.on(release, scratch), cluster);
     return await writer.call('store', prefix);
   };
+
+  /** Writes what machine version 7 added. */
+  const storeVersion7 = async (prefix: string): Promise<Version7Stored | null> => {
+    if (!hasVersion7(release)) return null;
+    await using writer = await LibraryProcess.connect(LIBRARY_0_6.on(release, scratch), cluster);
+    return await writer.call('store', prefix);
+  };
   const scripts: string[] = [];
   /** Caches a script, and runs a transaction that depends on a guard. The guard outlives the transaction by ten seconds. */
   const guardAndScript = async (client: RespClient): Promise<void> => {
@@ -180,6 +197,7 @@ async function makeData(
   const clientCheckpoint = await storeThroughClient('checkpoint');
   const version5Checkpoint = await storeVersion5('checkpoint');
   const version6Checkpoint = await storeVersion6('checkpoint');
+  const version7Checkpoint = await storeVersion7('checkpoint');
   const guardedAt = performance.now();
   if (hasClient(release)) await withClient(first, guardAndScript);
   const backup = join(folder, 'state.backup');
@@ -210,6 +228,7 @@ async function makeData(
   await setClocks(0, second);
   const version5Log = await storeVersion5('log');
   const version6Log = await storeVersion6('log');
+  const version7Log = await storeVersion7('log');
   const point = hasVersion5(release) ? await createRestorePoint(second) : null;
   const log = await storeThroughLibrary('log');
   const clientLog = await storeThroughClient('log');
@@ -247,6 +266,8 @@ async function makeData(
       point && { version5: { checkpoint: version5Checkpoint, log: version5Log }, point }),
     ...(version6Checkpoint &&
       version6Log && { version6: { checkpoint: version6Checkpoint, log: version6Log } }),
+    ...(version7Checkpoint &&
+      version7Log && { version7: { checkpoint: version7Checkpoint, log: version7Log } }),
   };
   writeFileSync(join(folder, 'facts.json'), JSON.stringify(facts));
 }

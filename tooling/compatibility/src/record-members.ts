@@ -1,15 +1,33 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import assert from 'node:assert/strict';
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freePort, until } from '@smalti/integration-tests/processes';
 import type { Stored } from '../released/0.3.0/library/stored.ts';
-import { LIBRARY_0_3, LIBRARY_0_5, LibraryProcess } from './library-process.ts';
-import { hasClient, hasVersion6, pack, type Release, recordedFile } from './released.ts';
+import type { StoredNotes } from '../released/0.6.0/library/service.ts';
+import { LIBRARY_0_3, LIBRARY_0_5, LIBRARY_0_6, LibraryProcess } from './library-process.ts';
+import { TOKEN } from './recorded-group.ts';
+import {
+  hasClient,
+  hasVersion6,
+  hasVersion7,
+  pack,
+  type Release,
+  recordedFile,
+  releasedProgram,
+} from './released.ts';
+import type { Observation } from './surface/observation.ts';
+import { observeService } from './surface/observe.ts';
+import { run } from './surface/run.ts';
 
 /** What was stored in each member's checkpoint, and in its log after the checkpoint. */
 export interface MemberFacts {
   /** The group times of the bank's receipts, by prefix. */
   readonly bank: Readonly<Record<string, number>>;
   readonly sqlite: readonly Stored[];
+  readonly service?: readonly StoredNotes[];
+  /** How the release answered an operator of that service. */
+  readonly serviceSurface?: Observation;
 }
 
 /** Archives the data directories of sole members: `bank` runs a defined machine, `sqlite` keeps its log in SQLite, and `paged` uses paging. */
@@ -32,6 +50,7 @@ export async function recordMembers(release: Release): Promise<void> {
   const facts: MemberFacts = {
     bank: { checkpoint: receipt, log: await bank.call('storeAccounts', 'log') },
     sqlite: [stored, await sqlite.call('store', 'log')],
+    ...(hasVersion7(release) && (await recordService(release, scratch, folder))),
   };
   await Promise.all([bank.kill(), sqlite.kill()]);
   if (hasVersion6(release)) {
@@ -42,4 +61,40 @@ export async function recordMembers(release: Release): Promise<void> {
   writeFileSync(join(folder, 'facts.json'), JSON.stringify(facts));
   pack(folder, recordedFile(release, 'members.tar.gz'));
   rmSync(scratch, { recursive: true });
+}
+
+/** Writes the directory `service`, and the same state during its conversion to format 2: as `converting`, as a backup and as an archive. */
+async function recordService(
+  release: Release,
+  scratch: string,
+  folder: string,
+): Promise<Partial<MemberFacts>> {
+  const [library, program] = [LIBRARY_0_6.on(release, scratch), releasedProgram(release, scratch)];
+  const [data, converting] = [join(folder, 'service'), join(folder, 'converting')];
+  await using writer = new LibraryProcess(library);
+  await writer.call('openService', { data });
+  await writer.call('fill');
+  const service = [await writer.call('storeNotes', 'checkpoint')];
+  await writer.call('checkpoint');
+  service.push(await writer.call('storeNotes', 'log'));
+  await writer.kill();
+
+  cpSync(data, converting, { recursive: true });
+  const [http, archive] = [`127.0.0.1:${await freePort()}`, `${converting}-archive`];
+  await using converter = new LibraryProcess(library);
+  // With this overlay, the conversion takes about thirty steps of a second each.
+  await converter.call('openService', { data: converting, http, archive, paging: { overlayBytes: 32_768 } });
+  await until('the conversion has begun', async () => (await converter.call('checkpointFormat')) === 2);
+  const smalti = async (...words: string[]): Promise<{ index: number }> => {
+    const { code, out, error } = await run(program, [...words, '--json'], { SMALTI_TOKEN: TOKEN });
+    assert.equal(code, 0, error);
+    return JSON.parse(out);
+  };
+  const { index } = await smalti('backup', `${converting}.backup`, '--fresh', '--http', http);
+  await until('the checkpoint is archived', async () => (await smalti('verify', archive)).index >= index);
+  await converter.kill();
+
+  await using observed = new LibraryProcess(library);
+  await observed.call('openService', { data: join(scratch, 'observed'), http });
+  return { service, serviceSurface: await observeService(observed, program, http) };
 }

@@ -10,6 +10,7 @@ import {
   PLAIN_SYNC_TEXT,
   PROTOCOL_2_MESSAGES,
   PROTOCOL_3_MESSAGES,
+  PROTOCOL_4_HANDSHAKE,
 } from './message-samples.ts';
 import { addedUpTo, hasVersion5, isAtLeast, type Release, recordJson } from './released.ts';
 
@@ -72,7 +73,10 @@ export async function recordMessages(release: Release, source: string): Promise<
         (message) => encodeMessage(CLUSTER_CRC, message),
       ),
     }),
-    handshake: keep(HANDSHAKES, encodeHandshake),
+    handshake: keep(
+      [...HANDSHAKES, ...addedUpTo(release, { '0.6.0': PROTOCOL_4_HANDSHAKE })],
+      encodeHandshake,
+    ),
   };
   recordJson(release, 'messages', kept);
 }

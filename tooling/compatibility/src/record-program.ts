@@ -11,7 +11,12 @@ const UNBUNDLED_LIBRARY = 'sorted-btree';
 const OPTIONAL_PEER_DEPENDENCY = ['@aws-sdk/credential-provider-node'];
 
 /** The entry points of the `smalti` package, by the release that added them. */
-const ENTRY_POINTS = { '0.1.0': ['main'], '0.2.0': ['index'], '0.3.0': ['client', 'testing'] };
+const ENTRY_POINTS = {
+  '0.1.0': ['main'],
+  '0.2.0': ['index'],
+  '0.3.0': ['client', 'testing'],
+  '0.6.0': ['toolkit'],
+};
 
 /**
  * Bundles the `smalti` command, and the library if the release has one, with their dependencies and licenses. From 0.3.0 on the library

@@ -73,12 +73,14 @@ function configurationOf(release: Release, directory: string): object {
     checkpoints: { ...second.checkpoints, fullEveryMs: '24h', backgroundPercent: 50 },
   };
   if (!isAtLeast(release, '0.4.0')) return third;
-  return {
+  const fourth = {
     ...third,
     'script-time-limit': '3s',
     'sentinel-names': 'mymaster,smalti',
     limits: { ...third.limits, ticketSharePercent: 50 },
   };
+  if (!isAtLeast(release, '0.6.0')) return fourth;
+  return { ...fourth, 'client-query-timeout': '3s', 'require-checked-input': true };
 }
 
 /**

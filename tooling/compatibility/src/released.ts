@@ -18,6 +18,7 @@ export const RELEASES: readonly Release[] = [
   { version: '0.3.0', commit: '737c6971' },
   { version: '0.4.0', commit: 'c188d4c8' },
   { version: '0.5.0', commit: '5a7bcd49' },
+  { version: '0.6.0', commit: 'f59b1e4b' },
 ];
 
 /** The releases for tests that are slow and differ little between releases: the last one, or all with `SMALTI_THOROUGH`. */
@@ -55,6 +56,11 @@ export function hasVersion5(release: Release): boolean {
 /** Returns whether the release has machine version 6, paging and pack indexes. */
 export function hasVersion6(release: Release): boolean {
   return isAtLeast(release, '0.5.0');
+}
+
+/** Returns whether the release has machine version 7, services and checkpoint format 2. */
+export function hasVersion7(release: Release): boolean {
+  return isAtLeast(release, '0.6.0');
 }
 
 /** Returns the values of `table` that were added in `release` or earlier. Each key is the version that added its value. */

@@ -106,7 +106,7 @@ export async function observeResponses(
   return Object.fromEntries(seen);
 }
 
-async function observeResponse(
+export async function observeResponse(
   address: string,
   method: string,
   path: string,

@@ -6,12 +6,19 @@ import { freePort, until } from '@smalti/integration-tests/processes';
 import type { InputSchema } from '@smalti/machine';
 import * as today from 'smalti';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { LIBRARY_0_3, LIBRARY_0_4, LIBRARY_0_5, LibraryProcess } from '../../src/library-process.ts';
+import {
+  LIBRARY_0_3,
+  LIBRARY_0_4,
+  LIBRARY_0_5,
+  LIBRARY_0_6,
+  LibraryProcess,
+} from '../../src/library-process.ts';
 import {
   findRelease,
   hasClient,
   hasVersion5,
   hasVersion6,
+  hasVersion7,
   RELEASES,
   releasedPackage,
 } from '../../src/released.ts';
@@ -104,10 +111,30 @@ describe.each(RELEASES.filter(hasVersion6))(
   },
 );
 
+describe.each(RELEASES.filter(hasVersion7))(
+  'with the features of machine version 7 and release $version',
+  (release) => {
+    it.each([
+      ["its client works with today's node", 'released', 'today'],
+      ["today's client works with its node", 'today', 'released'],
+    ] as const)('%s', async (_, clientCode, nodeCode) => {
+      const programs = { released: LIBRARY_0_6.on(release, scratch), today: LIBRARY_0_6.today };
+      await using node = new LibraryProcess(programs[nodeCode]);
+      await using client = new LibraryProcess(programs[clientCode]);
+      const http = await freeAddress();
+      await node.call('open', { http });
+      await client.call('connect', [http]);
+      await expect(node.call('check', await client.call('store', 'a'))).resolves.toBeUndefined();
+      await expect(client.call('check', await node.call('store', 'b'))).resolves.toBeUndefined();
+    });
+  },
+);
+
 it.each([
   ['0.3.0', LIBRARY_0_3.today.path],
   ['0.4.0', LIBRARY_0_4.today.path],
   ['0.5.0', LIBRARY_0_5.today.path],
+  ['0.6.0', LIBRARY_0_6.today.path],
 ])("a test written against smalti/testing of %s passes on today's", async (_, path) => {
   await using program = new LibraryProcess<{ simulate(): void }>({ path });
   await expect(program.call('simulate')).resolves.toBeUndefined();

@@ -7,6 +7,7 @@ import {
   Cluster,
   type ClusterNode,
   FAST_ELECTIONS,
+  freePort,
   Operator,
   PROGRAM,
   until,
@@ -23,6 +24,7 @@ import {
   LIBRARY_0_3,
   LIBRARY_0_4,
   LIBRARY_0_5,
+  LIBRARY_0_6,
   LibraryProcess,
 } from '../../src/library-process.ts';
 import { awaitCallback } from '../../src/log-content.ts';
@@ -33,6 +35,7 @@ import {
   hasLibrary,
   hasVersion5,
   hasVersion6,
+  hasVersion7,
   isAtLeast,
   RELEASES,
   type Release,
@@ -44,7 +47,7 @@ import {
 } from '../../src/released.ts';
 import { clockShiftOption } from '../../src/shifted-clock.ts';
 import { findRemoved } from '../../src/surface/observation.ts';
-import { observeSurface } from '../../src/surface/observe.ts';
+import { observeService, observeSurface } from '../../src/surface/observe.ts';
 import { deliberateChanges } from '../deliberate-changes.ts';
 
 const realNow = Date.now;
@@ -129,6 +132,17 @@ async function checkVersion6(
   }
 }
 
+/** Checks what machine version 7 added, through today's client. */
+async function checkVersion7(
+  cluster: Cluster,
+  { version7 }: StoredFacts,
+  places: readonly Place[],
+): Promise<void> {
+  if (version7 === undefined) return;
+  await using reader = await LibraryProcess.connect(LIBRARY_0_6.today, cluster);
+  for (const place of places) await reader.call('check', version7[place]);
+}
+
 /** Restores a backup file or an archive of the unpacked data into the cluster's only node, and starts that node. */
 async function restore(cluster: Cluster, name: string, ...flags: string[]): Promise<ClusterNode> {
   const [node] = cluster.nodes as [ClusterNode];
@@ -182,6 +196,14 @@ describe.each(SAMPLED_RELEASES)('a group in the data directories of $version', (
     async () => {
       expect(Object.keys(facts.version6 ?? {})).toHaveLength(2);
       await checkVersion6(cluster, facts, ['checkpoint', 'log']);
+    },
+  );
+
+  it.runIf(hasVersion7(release))(
+    'has the state of machine version 7, from the checkpoint and from the log',
+    async () => {
+      expect(Object.keys(facts.version7 ?? {})).toHaveLength(2);
+      await checkVersion7(cluster, facts, ['checkpoint', 'log']);
     },
   );
 
@@ -260,6 +282,7 @@ it.runIf(THOROUGH).each(BACKUPS)(
       checkThroughClient(cluster, facts, ['checkpoint']),
       checkVersion5(cluster, facts, ['checkpoint']),
       checkVersion6(cluster, facts, ['checkpoint']),
+      checkVersion7(cluster, facts, ['checkpoint']),
     ]);
   },
 );
@@ -281,6 +304,7 @@ describe.runIf(THOROUGH).each(RELEASES.filter(hasVersion5))('the archived log of
     const [resumed] = await Promise.all([
       checkVersion5(cluster, facts, ['checkpoint', 'log']),
       checkVersion6(cluster, facts, ['checkpoint', 'log']),
+      checkVersion7(cluster, facts, ['checkpoint', 'log']),
       checkThroughLibrary(cluster, Object.values(facts.library ?? {})),
       checkThroughClient(cluster, facts, ['checkpoint', 'log']),
     ]);
@@ -317,6 +341,26 @@ it.each(SAMPLED_RELEASES.filter(hasVersion6))(
     expect(readdirSync(join(data, 'checkpoints'))).toContain('index-0000000001');
     await using member = new LibraryProcess(LIBRARY_0_5.today);
     for (const paging of [true, false]) await member.call('checkDocuments', data, paging);
+  },
+);
+
+it.each(SAMPLED_RELEASES.filter(hasVersion7))(
+  'a service of $version has its rows and tasks, and answers operators as the release did',
+  async (release) => {
+    travelTo(release);
+    using scratch = scratchFolder();
+    unpack(recordedFile(release, 'members.tar.gz'), scratch.path);
+    const { service = [], serviceSurface = null }: MemberFacts = JSON.parse(
+      recordedJson(release, 'facts', 'members'),
+    );
+    expect(service.map(({ prefix }) => prefix)).toEqual(['checkpoint', 'log']);
+    await using member = new LibraryProcess(LIBRARY_0_6.today);
+    const http = `127.0.0.1:${await freePort()}`;
+    await member.call('openService', { data: join(scratch.path, 'service'), http });
+    for (const notes of service) await member.call('checkNotes', notes);
+    if (!THOROUGH) return;
+    const found = findRemoved(serviceSurface, await observeService(member, PROGRAM, http));
+    expect(found.filter((line) => !deliberateChanges('surface').includes(line))).toEqual([]);
   },
 );
 
