@@ -13,6 +13,8 @@ export interface BackupSummary {
   /** Group time of the state, in milliseconds; calendar time if `checkpoint` is present. */
   readonly time: number;
   readonly machine: { readonly signature: string; readonly version: number };
+  /** The checkpoint's format. A partly converted checkpoint has format 2. */
+  readonly checkpointFormat: number;
   /** The number of items and bytes in each section of the state. */
   readonly sections: Readonly<Record<string, { readonly items: number; readonly bytes: number }>>;
   /**
@@ -44,6 +46,7 @@ export function summarizeBackup(
     term: anchor.term,
     time,
     machine,
+    checkpointFormat: root.format.version,
     sections: Object.fromEntries(sections),
   };
 }
@@ -57,7 +60,8 @@ export function showSummary(summary: BackupSummary): string {
     ['group', group],
     ['index', `${index}, term ${term}`],
     ['time', new Date(time).toISOString()],
-    ['machine', `${machine.signature}, format ${machine.version}`],
+    ['machine', `${machine.signature}, version ${machine.version}`],
+    ['format', `checkpoint format ${summary.checkpointFormat}`],
     ...(checkpoint === undefined || checkpoint.index === index
       ? [
           ['items', items.join(', ')],

@@ -92,6 +92,7 @@ describe('smalti backup', () => {
     expect({ code, error }).toEqual({ code: 0, error: '' });
     expect(out).toContain(`${file}: backed up and verified\n  cluster ${OLD_CLUSTER}\n`);
     expect(out).toContain('  index   42, term 3\n  time    2023-11-14T22:13:20.000Z\n');
+    expect(out).toMatch(/smalti\/kv\/2, version \d+\n {2}format {2}checkpoint format 1\n/);
     expect(statSync(file).mode & 0o077).toBe(0);
     expect(existsSync(`${file}.part`)).toBe(false);
     expect(await verify()).toMatchObject({ code: 0, out: out.replace('backed up and verified', 'whole') });
@@ -108,6 +109,7 @@ describe('smalti backup', () => {
       index: 42,
       term: 3,
       machine: { signature: 'smalti/kv/2' },
+      checkpointFormat: 1,
       sections: { birth: { items: 1 }, sessions: { items: 0, bytes: 0 } },
     });
     expect((await verify(true)).out).toBe(out);

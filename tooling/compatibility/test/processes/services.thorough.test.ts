@@ -29,6 +29,7 @@ describe.each(RELEASES.filter(hasVersion7))('a service of $version', (release) =
       const source = join(scratch.path, name);
       const data = name === 'converting' ? source : join(scratch.path, 'restored');
       if (data !== source) {
+        expect((await run(PROGRAM, ['verify', source], {})).out.match(/format \d/g)).toEqual(['format 2']);
         const { code, error } = await run(
           PROGRAM,
           ['restore', source, '--data', data, '--config', CONFIG],
