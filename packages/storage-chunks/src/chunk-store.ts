@@ -15,7 +15,7 @@ import { release, run, type Steps, syncDirectory } from '@smalti/core/steps';
 import type { ChunkIndex } from './chunk-index.ts';
 import { CollectionSchedule } from './collection-schedule.ts';
 import { Collector } from './collector.ts';
-import { closedError, incompleteCheckpoint } from './errors.ts';
+import { closedError, diskFailedError, incompleteCheckpoint } from './errors.ts';
 import type { Environment } from './files/environment.ts';
 import type { PackFiles } from './files/pack-files.ts';
 import { putFile, removeFile } from './files/small-files.ts';
@@ -51,6 +51,7 @@ export class ChunkStore implements SnapshotStore {
   readonly checkpointVersion: number = 2;
   readonly durable = true;
   declare readonly getNow?: (name: ChunkName) => Uint8Array | null;
+  declare readonly measureFreeSpace?: (done: StoreCallback<number>) => void;
   readonly #deps: ChunkStoreDeps;
   readonly #journal: Journal;
   readonly #leases: Leases;
@@ -81,6 +82,12 @@ export class ChunkStore implements SnapshotStore {
     });
     this.#journal = new Journal(env, index, files, this.#schedule);
     if (deps.canReadNow) this.getNow = (name) => (this.#journal.fault === null ? files.getNow(name) : null);
+    const { disk } = env;
+    if (disk.measureFreeSpace !== undefined)
+      this.measureFreeSpace = (done) =>
+        disk.measureFreeSpace?.((error, bytes) =>
+          done(error && diskFailedError(disk.location, error), bytes),
+        );
     this.#leases = new Leases(env.clock, index, (leased) => {
       if (!this.#manifests.some(({ root }) => root === leased)) this.#schedule.wake();
     });

@@ -140,5 +140,6 @@ function watchOpens(disk: Disk, opened: (file: DiskFile) => void): Disk {
     unlink: (path, done) => disk.unlink(path, done),
     syncDirectory: (path, done) => disk.syncDirectory(path, done),
     lock: (path, done) => disk.lock(path, done),
+    ...(disk.measureFreeSpace && { measureFreeSpace: disk.measureFreeSpace.bind(disk) }),
   };
 }

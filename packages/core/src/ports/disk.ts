@@ -127,4 +127,6 @@ export interface Disk {
   syncDirectory(path: string, done: DiskCallback): void;
   /** Takes the exclusive lock at `path`. If it is held, fails with `locked` and names the holder where possible. */
   lock(path: string, done: DiskCallback<DiskLock>): void;
+  /** Passes the number of bytes that can still be written to the disk's volume to `done`. */
+  measureFreeSpace?(done: DiskCallback<number>): void;
 }

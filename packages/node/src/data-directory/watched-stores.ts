@@ -77,12 +77,14 @@ export function withholdWrites(store: LogStore, watch: FileWatch): void {
 /** A disk that reports its store's files to the watch. During a loss it uses no path, because that may now lead to another node's files. */
 export class WatchedDisk implements Disk {
   readonly location: string;
+  declare readonly measureFreeSpace?: (done: DiskCallback<number>) => void;
   readonly #disk: Disk;
   readonly #watch: FileWatch;
   readonly #startWatch: StartWatch | undefined;
 
   constructor(disk: Disk, watch: FileWatch, startWatch?: StartWatch) {
     this.location = disk.location;
+    if (disk.measureFreeSpace !== undefined) this.measureFreeSpace = disk.measureFreeSpace.bind(disk);
     this.#disk = disk;
     this.#watch = watch;
     this.#startWatch = startWatch;

@@ -23,6 +23,7 @@ export class WatchedLeases implements SnapshotStore {
   readonly checkpointVersion: number;
   declare readonly getNow?: (name: ChunkName) => Uint8Array | null;
   declare readonly hasTree?: (name: ChunkName) => boolean;
+  declare readonly measureFreeSpace?: (done: StoreCallback<number>) => void;
   readonly #store: SnapshotStore;
   readonly #clock: Pick<Clock, 'now'>;
   readonly #heldLeases = new Set<HeldLease>();
@@ -33,6 +34,8 @@ export class WatchedLeases implements SnapshotStore {
     this.checkpointVersion = store.checkpointVersion ?? 1;
     if (typeof store.getNow === 'function') this.getNow = store.getNow.bind(store);
     if (typeof store.hasTree === 'function') this.hasTree = store.hasTree.bind(store);
+    if (typeof store.measureFreeSpace === 'function')
+      this.measureFreeSpace = store.measureFreeSpace.bind(store);
     this.#store = store;
     this.#clock = clock;
   }

@@ -11,6 +11,7 @@ import {
   SmaltiError,
 } from '@smalti/core';
 import { ThreadClaim } from '../threads/thread-claim.ts';
+import { measureVolume } from '../volume-space.ts';
 import { DescriptorPool } from './descriptor-pool.ts';
 import { isLockFile, lockDirectory } from './directory-lock.ts';
 import { toDiskError, toSyncError } from './disk-errors.ts';
@@ -153,6 +154,15 @@ class NodeDisk implements Disk {
       if (error === null) void warnIfExposed(folder, name);
       done(error, lock);
     });
+  }
+
+  measureFreeSpace(done: DiskCallback<number>): void {
+    measureVolume(this.location).then(
+      // Some network file systems report no size at all, and others one beyond the safe integers.
+      ({ free, total }) =>
+        done(null, total > 0 && Number.isSafeInteger(free) ? free : Number.MAX_SAFE_INTEGER),
+      (error) => done(toDiskError(error, ''), 0),
+    );
   }
 
   #resolvePath(path: string): string {

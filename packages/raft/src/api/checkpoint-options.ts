@@ -23,6 +23,7 @@ import {
 import type { DivergedStateSaver } from './checkpoints.ts';
 
 const MIB = 1024 * 1024;
+export const DEFAULT_OVERLAY_BYTES = 16 * MIB;
 
 /** Identifies the node and group whose checkpoints a store holds. */
 export interface CheckpointOwner {
@@ -180,7 +181,11 @@ export function resolvePaging(
   const { store, paging } = given;
   checkOptionsObject('paging', paging, { cacheBytes: true, overlayBytes: true });
   const cacheBytes = checkInteger('paging.cacheBytes', paging.cacheBytes ?? 64 * MIB, 0);
-  const overlayBytes = checkInteger('paging.overlayBytes', paging.overlayBytes ?? 16 * MIB, 4096);
+  const overlayBytes = checkInteger(
+    'paging.overlayBytes',
+    paging.overlayBytes ?? DEFAULT_OVERLAY_BYTES,
+    4096,
+  );
   const lacks = (what: string) => mismatch(`the option paging needs ${what}: remove the option`);
   if (machine.openSnapshot === undefined)
     throw lacks(`a state machine with openSnapshot, which ${name} lacks`);

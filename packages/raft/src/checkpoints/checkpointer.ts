@@ -554,9 +554,10 @@ export class Checkpointer {
     this.#detectDivergence();
     // Start chunking first, so that this node's report includes the new checkpoint's progress.
     this.#writer.startNext();
+    const spaceMs = this.formatChoice.pollSpace(now, this.#lastOwnCheckpoint);
     const retryMs = this.formatChoice.msUntilRetry(now);
     const report = this.#buildReport(retryMs === 0);
-    let inMs = reports.sendIfDue(now, report);
+    let inMs = Math.min(spaceMs, reports.sendIfDue(now, report));
     if (retryMs > 0) inMs = Math.min(inMs, retryMs);
     if (context.consensus.leads) {
       reports.store(context.self, report);

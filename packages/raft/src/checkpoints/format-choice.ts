@@ -1,4 +1,4 @@
-import { backoffMs, type Index, type MemberKey, toHex } from '@smalti/core';
+import { type Anchor, backoffMs, type Index, type MemberKey, toHex } from '@smalti/core';
 import type { CheckpointFormat } from '@smalti/core/checkpoint';
 import {
   keyOf,
@@ -9,11 +9,12 @@ import {
   storeCheckpointVersion,
 } from '@smalti/core/internal';
 import type { CheckpointReport } from '@smalti/wire';
-import type { ResolvedCheckpointOptions } from '../api/checkpoint-options.ts';
+import { DEFAULT_OVERLAY_BYTES, type ResolvedCheckpointOptions } from '../api/checkpoint-options.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { MemberReports } from '../members/member-reports.ts';
 import type { CapturedState } from './capture.ts';
 import type { CheckpointsInLog } from './checkpoints-in-log.ts';
+import { ConversionSpace } from './writer/conversion-space.ts';
 
 /** A conversion reduces larger nodes to these sizes, because a paged state reads or rewrites a whole leaf for one item. */
 const FORMAT_2_SIZES = { minBytes: 2048, targetBytes: 4096 };
@@ -101,7 +102,7 @@ function reasonToWait(report: FormatReport | null): string | null {
   if (report === null) return 'has not reported to this leader';
   if (report.format === 0) return 'keeps no checkpoints';
   if (report.format < /* mark: members-read-format */ 2)
-    return 'is limited to format 1 by its release, its checkpoint store or its option checkpoints.format';
+    return 'is limited to format 1 by its release, its free disk space, its checkpoint store or its option checkpoints.format';
   const { convertTo = ALL } = report;
   return convertTo === ALL || HEX_KEY.test(convertTo) ? null : 'is catching up or being repaired';
 }
@@ -124,7 +125,7 @@ function sharesChunks(from: CheckpointFormat, target: CheckpointFormat): boolean
 
 /** The dependencies of {@link FormatChoice}. */
 export interface FormatChoiceDeps {
-  readonly context: Pick<GroupContext, 'consensus' | 'note'>;
+  readonly context: Pick<GroupContext, 'consensus' | 'note' | 'wake'>;
   readonly options: FormatOptions & Pick<ResolvedCheckpointOptions, 'store' | 'paging' | 'fullEveryMs'>;
   readonly reports: Pick<MemberReports, 'getCurrent' | 'hasPagedMember'>;
   checkpointsInLog(): Pick<
@@ -140,11 +141,19 @@ export interface FormatChoiceDeps {
 export class FormatChoice {
   readonly #deps: FormatChoiceDeps;
   readonly #loggedWaits = new Set<string>();
+  readonly #space: ConversionSpace;
   #hasSpans = true;
   #retry: { readonly marker: Index; readonly failures: number; readonly at: number } | null = null;
 
   constructor(deps: FormatChoiceDeps) {
     this.#deps = deps;
+    const { store, paging, isFormatExplicit } = deps.options;
+    this.#space = new ConversionSpace({
+      context: deps.context,
+      store,
+      stepBytes: STEP_FACTOR * (paging?.overlayBytes ?? DEFAULT_OVERLAY_BYTES),
+      isRequested: paging !== null || isFormatExplicit,
+    });
   }
 
   /** The format of a private checkpoint. With the view's format, the checkpoint can reuse the view's chunks. */
@@ -160,11 +169,34 @@ export class FormatChoice {
     this.#hasSpans = machine?.spans !== undefined;
   }
 
+  /** Keeps the measurement of free space current for {@link report}. Returns the milliseconds until the next call is needed. */
+  pollSpace(now: number, newestCheckpoint: Anchor | null): number {
+    if (!this.#mayConvert()) return Number.POSITIVE_INFINITY;
+    return this.#space.poll(
+      now,
+      newestCheckpoint,
+      this.#deps.checkpointsInLog().format?.version === 2 ? 'during' : 'before',
+    );
+  }
+
+  #mayConvert(): boolean {
+    const { format } = this.#deps.checkpointsInLog();
+    return this.#supportedVersion() > 1 && (format === null || !isConverted(format));
+  }
+
+  #supportedVersion(): number {
+    const { store, format, isFormatExplicit } = this.#deps.options;
+    return Math.min(
+      isFormatExplicit ? format.version : NEWEST_CHECKPOINT_VERSION,
+      storeCheckpointVersion(store),
+    );
+  }
+
   /** Returns the fields of this node's report that concern the format. */
   report(): FormatReport {
-    const { store, paging, format: own, isFormatExplicit } = this.#deps.options;
-    const newest = isFormatExplicit ? own.version : NEWEST_CHECKPOINT_VERSION;
-    const format = Math.min(newest, storeCheckpointVersion(store));
+    const { paging } = this.#deps.options;
+    // A report of format 1 makes a leader of any release wait, whether or not this node pages.
+    const format = this.#space.verdict !== 'enough' && this.#mayConvert() ? 1 : this.#supportedVersion();
     if (paging === null) return { format };
     if (!this.#deps.isCaughtUp()) return { format, convertTo: HOLD };
     // Format 1 prevents any step. Without spans, every checkpoint reads the whole state.

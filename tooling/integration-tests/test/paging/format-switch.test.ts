@@ -1,4 +1,4 @@
-import type { Manifest } from '@smalti/core';
+import { type Manifest, SmaltiError, type StoreCallback } from '@smalti/core';
 import { type CheckpointFormat, decodeRoot, nameOfChunk } from '@smalti/core/checkpoint';
 import { logReplay } from '@smalti/log-replay';
 import { simHasher } from '@smalti/simulator';
@@ -11,10 +11,15 @@ const ROWS = 400;
 class SwitchingCluster extends Cluster {
   /** The nodes whose stores do not declare `checkpointVersion` at their next start. */
   readonly oldStores = new Set(['n3']);
+  /** The free bytes that the store of n3 reports, or the error of its measurement. */
+  freeSpace: number | SmaltiError = 2 ** 30;
 
   override joinOptions(id: string) {
     const options = super.joinOptions(id);
     if (this.oldStores.has(id)) Object.assign(this.store(id), { checkpointVersion: undefined });
+    const measureFreeSpace = (done: StoreCallback<number>): void =>
+      typeof this.freeSpace === 'number' ? done(null, this.freeSpace) : done(this.freeSpace, 0);
+    if (id === 'n3') Object.assign(this.store(id), { measureFreeSpace });
     return options;
   }
 
@@ -94,6 +99,49 @@ describe('the conversion to checkpoint format 2', () => {
     await cluster.untilServing('n3');
     await cluster.expectHealthy(ROWS);
     expect(cluster.format().version).toBe(1);
+  });
+
+  it.each([
+    { paged: 'n3', warnings: 1 },
+    { paged: 'n1', warnings: 0 },
+  ])(
+    'starts only once n3 has disk space for the whole state, if $paged pages',
+    async ({ paged, warnings }) => {
+      const cluster = await setUp((id) => (id === paged ? PAGED : {}));
+      const { bytes } = cluster.store('n3').manifests().at(-1) as Manifest;
+      cluster.freeSpace = bytes;
+      cluster.oldStores.clear();
+      await cluster.reboot('n3');
+      await cluster.sim.runFor(12_000);
+      await cluster.expectHealthy(ROWS);
+      expect(cluster.format().version).toBe(1);
+      expect(cluster.logs.filter((text) => text.includes('waits for disk space'))).toHaveLength(warnings);
+      await cluster.sim.runFor(3_000);
+      cluster.freeSpace = 3 * bytes;
+      expect(await cluster.runUntil(() => cluster.format().version === 2, 7_000)).toBe(true);
+      await cluster.expectConverted(ROWS + 1);
+    },
+  );
+
+  it.each(['n3', 'n1'])('pauses while n3 lacks disk space for a step, if %s pages', async (paged) => {
+    const cluster = await setUp((id) => (id === paged ? PAGED : {}));
+    await cluster.startConversion();
+    cluster.freeSpace = 4096;
+    await cluster.sim.runFor(2_000);
+    const partial = cluster.format();
+    await cluster.sim.runFor(10_000);
+    await cluster.expectHealthy(ROWS);
+    expect(cluster.format()).toEqual(partial);
+    expect(cluster.logs.join()).toContain('waits for disk space');
+    cluster.freeSpace = 2 ** 30;
+    await cluster.expectConverted(ROWS + 1);
+  });
+
+  it('does not wait for a store that fails to measure its space', async () => {
+    const cluster = await setUp();
+    cluster.freeSpace = new SmaltiError('STORAGE_FAILED', 'statfs is not supported');
+    await cluster.startConversion();
+    await cluster.expectConverted();
   });
 
   it('waits for a learner', async () => {

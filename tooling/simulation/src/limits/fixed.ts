@@ -98,11 +98,13 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   ],
   'the start of a backoff whose maximum is sampled': ['raft/agreement:FIRST_BACKOFF_MS'],
   'used only for a plugin that hangs or throws, which no run has': ['core/slow-calls', 'core/guarded-link'],
+  'used only with a disk that measures its free space, which no run has': ['raft/conversion-space'],
   'used only with paging, whose runs draw small caches and overlays instead': [
     'core/chunk-cache',
     'core/conversion-steps',
     'core/initial-view',
     'core/stored-tree',
+    'raft/checkpoint-options:DEFAULT_OVERLAY_BYTES',
     'raft/format-choice',
     'raft/pager',
     'raft/overlay-pace',

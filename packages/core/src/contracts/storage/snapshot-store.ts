@@ -121,6 +121,11 @@ export interface SnapshotStore {
   /** Asks a store that postpones garbage collection to start it soon. Called repeatedly while any store of the node finds its disk full. */
   collectNow?(): void;
   /**
+   * Passes the number of bytes by which the store can still grow to `done`. Called every few seconds until the group has checkpoint
+   * format 2, whose conversion waits for enough space. Without this method, or after an error, which is not fatal, it does not wait.
+   */
+  measureFreeSpace?(done: StoreCallback<number>): void;
+  /**
    * Registers a listener for the store's fatal error, whether or not a call has also reported it. If the store has already failed, the
    * listener is called in a later event loop turn. There is at most one listener. It is called at most once, and never after `close`.
    * Without this method, an idle group notices the failure only when it next uses the store.

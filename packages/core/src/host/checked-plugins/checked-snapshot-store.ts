@@ -51,6 +51,8 @@ export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & S
   };
   const [get, put, commit] = [method('get'), method('put'), method('commit')];
   const [drop, close] = [method('drop'), method('close')];
+  // No checkpoint waits for this call, so it is not watched.
+  const measure = new StoreMethod(guard, store, '', 'measureFreeSpace');
   const manifests = guard.wrapQuery(store, '', 'manifests', listOf(MANIFEST), (): readonly Manifest[] => []);
   const has = guard.wrapQuery(store, '', 'has', ANYTHING, () => false);
   const hasTree = guard.wrapQuery(store, '', 'hasTree', FLAG, () => false);
@@ -82,6 +84,12 @@ export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & S
     },
     ...(typeof store.collectNow === 'function'
       ? { collectNow: guard.wrapCommand(store, '', 'collectNow') }
+      : {}),
+    ...(typeof store.measureFreeSpace === 'function'
+      ? {
+          measureFreeSpace: (done) =>
+            measure.call([], done, (bytes, name) => withShape(bytes, COUNT, name, 'gave')),
+        }
       : {}),
     onFault: (listener) => watchFaults(guard, store, listener),
     ...(typeof store.onDamage === 'function' ? { onDamage: guard.wrapCommand(store, '', 'onDamage') } : {}),
