@@ -1,6 +1,7 @@
 import { totalmem } from 'node:os';
 import { constants, PerformanceObserver } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
+import { resourceLimits } from 'node:worker_threads';
 
 /** The heap of the process that a node runs in. */
 export interface Heap {
@@ -53,6 +54,7 @@ export const processHeap: Heap = {
     listNodeOptions(process),
     process.versions.v8,
     HOST_MEMORY_BYTES,
+    resourceLimits?.maxYoungGenerationSizeMb,
   ),
   machine: HOST_MEMORY_BYTES,
   get resident() {
@@ -92,15 +94,20 @@ function usedBytesInSpaces(counts: (space: string) => boolean): number {
  *
  * @param v8 the version of V8.
  * @param machine the memory of the machine or container, from which V8 derives the default semi-space.
+ * @param workerYoungMiB the size of the young generation if this thread is a `Worker`. A flag in `options` overrides it.
  */
 export function oldGenerationLimit(
   limit: number,
   options: readonly string[],
   v8: string,
   machine: number,
+  workerYoungMiB?: number,
 ): number {
   const given = options.flatMap((option) => /^--max[-_]semi[-_]space[-_]size=(\d+)$/.exec(option)?.[1] ?? []);
-  const semiSpaceMiB = Number(given.at(-1) ?? defaultSemiSpaceMiB(Number.parseInt(v8, 10), machine));
+  const withoutFlagMiB = workerYoungMiB
+    ? roundUpToPowerOfTwo(workerYoungMiB / 3)
+    : defaultSemiSpaceMiB(Number.parseInt(v8, 10), machine);
+  const semiSpaceMiB = Number(given.at(-1) ?? withoutFlagMiB);
   return Math.max(limit / 4, limit - 3 * semiSpaceMiB * MIB);
 }
 
@@ -109,7 +116,11 @@ function defaultSemiSpaceMiB(v8: number, machine: number): number {
   const oldMiB = machine / 2 / MIB;
   if (oldMiB <= 256) return 1;
   const [ratio, max] = v8 > 12 ? [32, 64] : [128, 16];
-  return Math.min(max, 2 ** Math.ceil(Math.log2(oldMiB / ratio)));
+  return Math.min(max, roundUpToPowerOfTwo(oldMiB / ratio));
+}
+
+function roundUpToPowerOfTwo(value: number): number {
+  return 2 ** Math.ceil(Math.log2(value));
 }
 
 function listNodeOptions({ env, execArgv }: NodeJS.Process): string[] {

@@ -1,3 +1,5 @@
+import { once } from 'node:events';
+import { Worker } from 'node:worker_threads';
 import { describe, expect, it, vi } from 'vitest';
 import { oldGenerationLimit, processHeap } from '../src/heap.ts';
 
@@ -35,6 +37,16 @@ describe('the heap of a process', () => {
     'finds the old generation in a limit of %d MiB on %d MiB with %j, V8 %s',
     (limit, machine, options, v8, old) => {
       expect(oldGenerationLimit(limit * MIB, options, v8, machine * MIB)).toBe(old * MIB);
+    },
+  );
+
+  it.each([16, 400])(
+    'finds the old generation of a Worker whose young generation has %d MiB',
+    async (young) => {
+      const program = `import(${JSON.stringify(new URL('../src/heap.ts', import.meta.url))})
+      .then(({ processHeap }) => require('node:worker_threads').parentPort.postMessage(processHeap.limit));`;
+      const resourceLimits = { maxOldGenerationSizeMb: 512, maxYoungGenerationSizeMb: young };
+      expect(await once(new Worker(program, { eval: true, resourceLimits }), 'message')).toEqual([512 * MIB]);
     },
   );
 
