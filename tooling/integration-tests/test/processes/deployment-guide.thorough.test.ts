@@ -1,13 +1,14 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { freePort, freePorts } from '@smalti/config/free-port';
 import { needs } from '@smalti/config/requirements';
 import { until } from '@smalti/config/until';
 import { connectSmalti } from 'smalti/client';
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { LocalPods } from '../../processes/deploy/local-pods.ts';
 import { statefulSet } from '../../processes/deploy/manifests.ts';
 import { DnsServer } from '../../processes/dns-server.ts';
@@ -29,12 +30,12 @@ afterAll(async () => {
   rmSync(home, { recursive: true, force: true, maxRetries: 5 });
 });
 
-/** Returns the program under this heading of docs/operating/deployment.md. */
-function example(heading: string): string {
+/** Returns a program under this heading of docs/operating/deployment.md. */
+function example(heading: string, index = 0): string {
   const [, section = ''] = readFileSync(join(ROOT, 'docs/operating/deployment.md'), 'utf8').split(
     `\n## ${heading}\n`,
   );
-  return /```js\n(.*?)```/s.exec(section)?.[1] ?? '';
+  return [...section.matchAll(/```js\n(.*?)```/gs)][index]?.[1] ?? '';
 }
 
 function run(program: string, env: Record<string, string>) {
@@ -42,11 +43,16 @@ function run(program: string, env: Record<string, string>) {
   writeFileSync(file, program);
   const child = spawn(process.execPath, [file], {
     env: { ...process.env, ...SECRETS, ...env },
-    stdio: ['pipe', 'pipe', 'inherit'],
+    stdio: 'pipe',
   });
   children.push(child);
-  const exited = once(child, 'exit').then(([code]) => code);
-  return Object.assign(new SmaltiProgram('', child), { exited });
+  let errors = '';
+  child.stderr.on('data', (text) => {
+    errors += text;
+    process.stderr.write(text);
+  });
+  const exited = once(child, 'close').then(([code]) => code);
+  return Object.assign(new SmaltiProgram('', child), { exited, errors: () => errors });
 }
 
 it('one process keeps its data across a restart', async () => {
@@ -67,6 +73,100 @@ it('three members get ready, and exit on SIGTERM', async () => {
     expect(await Promise.all(programs.map((each) => each.readLine()))).toEqual(['ready', 'ready', 'ready']);
     for (const each of programs) each.signal('SIGTERM');
     expect(await Promise.all(programs.map((each) => each.end()))).toEqual([0, 0, 0]);
+  });
+});
+
+describe('a member in a Worker', () => {
+  /** The page's main program, followed by a loop that evaluates each line of its input. */
+  const main = `${example('A member in a Worker', 1)}
+    import { createInterface } from 'node:readline';
+    for await (const line of createInterface({ input: process.stdin })) console.log(JSON.stringify((await eval(line)) ?? null));`;
+  /** The page's worker, after a listener through which a test removes another member. */
+  const member = `new BroadcastChannel('remove').unref().onmessage = ({ data }) => member.group.members.remove(data);
+    ${example('A member in a Worker')}`;
+  beforeAll(() => writeFileSync(join(home, 'member.mjs'), member));
+
+  function startApplication(env: { DATA: string; LISTEN: string; PEERS: string }) {
+    const program = run(main, env);
+    async function evaluate(code: string) {
+      program.writeLine(code);
+      return JSON.parse(await program.readLine());
+    }
+    const status = (): Promise<{ id: string; role: string; term: number; members: { role: string }[] }> =>
+      evaluate(
+        `fetch('http://' + address + '/status', { headers: { authorization: 'Bearer ' + password } }).then((reply) => reply.json())`,
+      );
+    onTestFinished(() => program.signal('SIGKILL'));
+    return Object.assign(program, { env, evaluate, status });
+  }
+
+  async function startGroup() {
+    const addresses = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+    const all = addresses.map((LISTEN, i) =>
+      startApplication({
+        DATA: mkdtempSync(join(home, 'worker-')),
+        LISTEN,
+        PEERS: addresses.toSpliced(i, 1).join(' '),
+      }),
+    );
+    for (const each of all) expect(await each.readLine()).toBe('ready');
+    return until('one of three voters leads', async () => {
+      const index = (await Promise.all(all.map((each) => each.status()))).findIndex(
+        ({ role, members }) =>
+          role === 'leader' && members.filter((each) => each.role === 'voter').length === 3,
+      );
+      const [leader, follower] = [all[index], all.at(index - 1)];
+      return leader && follower && { leader, follower };
+    });
+  }
+
+  it('keeps leading and serving while its main thread is blocked', async () => {
+    const { leader, follower } = await startGroup();
+    const { term } = await leader.status();
+    // The main thread stays in a synchronous read until the test writes to the FIFO.
+    const fifo = join(home, 'unblock');
+    execFileSync('mkfifo', [fifo]);
+    const unblocked = leader.evaluate(`process.getBuiltinModule('fs').readFileSync('${fifo}', 'utf8')`);
+    const writer = await open(fifo, 'w');
+    // Five seconds are more than twice the longest election timeout.
+    let count = 0;
+    for (const endAt = performance.now() + 5_000; performance.now() < endAt; count++)
+      await follower.evaluate(`smalti.cell('count').increment()`);
+    await writer.write('unblocked');
+    await writer.close();
+    expect(await unblocked).toBe('unblocked');
+    expect(await leader.evaluate(`smalti.cell('count').get()`)).toBe(count);
+    expect(await leader.status()).toMatchObject({ role: 'leader', term });
+  });
+
+  it('releases its locks and exits on SIGTERM, and starts again', async () => {
+    const { leader, follower } = await startGroup();
+    const releaseOnClose = `held?.signal.addEventListener('abort', () => held.release())`;
+    const tryLock = `smalti.lock('report', { ttlMs: 600_000 }).tryAcquire().then((held) => (${releaseOnClose}, Boolean(held)))`;
+    expect([await leader.evaluate(tryLock), await follower.evaluate(tryLock)]).toEqual([true, false]);
+    leader.signal('SIGTERM');
+    expect(await leader.end()).toBe(0);
+    expect(await follower.evaluate(tryLock)).toBe(true);
+    const restarted = startApplication(leader.env);
+    expect([await restarted.readLine(), await restarted.evaluate(tryLock)]).toEqual(['ready', false]);
+  });
+
+  it('ends its process with the reason if it cannot start, or fails later', async () => {
+    const { leader, follower } = await startGroup();
+    for (const [change, code] of [
+      [{ LISTEN: 'no address' }, 'BAD_OPTION'],
+      [{ DATA: join(home, 'unused') }, 'ADDRESS_IN_USE'],
+      [{ LISTEN: `127.0.0.1:${await freePort()}` }, 'STORAGE_FOREIGN'],
+    ] as const) {
+      const refused = startApplication({ ...follower.env, ...change });
+      expect([await refused.readLine(), await refused.exited]).toEqual(['ended', 1]);
+      expect(refused.errors()).toContain(`code: '${code}'`);
+    }
+
+    const { id } = await follower.status();
+    await leader.evaluate(`new BroadcastChannel('remove').postMessage('${id}')`);
+    expect(await follower.exited).toBe(1);
+    expect(follower.errors()).toContain(`code: 'REMOVED'`);
   });
 });
 
