@@ -10,6 +10,7 @@ import type { Collections } from 'smalti';
 import { SmaltiRateLimitStore } from 'smalti/adapters/express-rate-limit';
 import { SmaltiSessionStore } from 'smalti/adapters/express-session';
 import { mailQueue } from './jobs.ts';
+import { checkPassword } from './passwords.ts';
 
 declare module 'express-session' {
   interface SessionData {
@@ -36,10 +37,12 @@ export function createApp(smalti: Collections, sessionSecret: string): Express {
     }),
   );
 
-  // A real service checks a password here.
-  app.post('/login', (request, response, next) => {
-    const user: unknown = request.body?.user;
+  app.post('/login', async (request, response, next) => {
+    const { user, password }: Record<string, unknown> = request.body ?? {};
     if (typeof user !== 'string') return void response.status(400).json({ error: 'user is missing' });
+    if (typeof password !== 'string') return void response.status(400).json({ error: 'password is missing' });
+    if (!(await checkPassword(smalti, user, password)))
+      return void response.status(401).json({ error: 'wrong password' });
     request.session.regenerate((error) => {
       if (error) return next(error);
       request.session.user = user;

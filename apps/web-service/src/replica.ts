@@ -20,9 +20,13 @@ const server = createApp(smalti, env('SESSION_SECRET')).listen(Number(env('PORT'
 await once(server, 'listening');
 console.log(`serving http://${env('HOST')}:${env('PORT')} as process ${process.pid}`);
 
+async function logRoles(): Promise<void> {
+  for await (const role of smalti.group.when.roles()) console.log(`is now ${role}`);
+}
+
 const stopped = new Promise<void>((resolve) => process.on('SIGINT', resolve).on('SIGTERM', resolve));
 const failed = smalti.failed.then((error) => Promise.reject(error));
-await Promise.race([stopped, failed, runJobs(smalti, process.env.REPORT_CRON ?? '* * * * *')]);
+await Promise.race([stopped, failed, logRoles(), runJobs(smalti, process.env.REPORT_CRON ?? '* * * * *')]);
 
 // Finish the HTTP requests first, because they need Smalti. Smalti's `close` then waits for the running jobs.
 await once(server.close(), 'close');

@@ -1,51 +1,13 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { freeBase } from '@smalti/config/free-port';
 import { until } from '@smalti/config/until';
-import { expect, it, onTestFailed, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
+import { REPLICAS, startService, TIMEOUT_MS } from './service.ts';
 
-const TIMEOUT_MS = 60_000;
 const EVERY_MS = 10;
 
-async function startService() {
-  const [data, port] = [mkdtempSync(join(tmpdir(), 'smalti-web-service-')), (await freeBase(6)) + 1];
-  const env = { ...process.env, DATA: data, PORT: String(port), REPORT_CRON: '* * * * * *' };
-  const service = spawn(process.execPath, [join(import.meta.dirname, '../../src/start.ts')], { env });
-  const closed = once(service, 'close');
-  let output = '';
-  for (const stream of [service.stdout, service.stderr]) {
-    stream.on('data', (chunk) => {
-      output += chunk;
-    });
-  }
-  async function stop(): Promise<void> {
-    service.kill();
-    await closed;
-  }
-  onTestFailed(() => console.log(output));
-  onTestFinished(() => stop().then(() => rmSync(data, { recursive: true })));
-  return {
-    stop,
-    /** Returns the regex capture groups of each match in the output. */
-    matches: (pattern: string) =>
-      [...output.matchAll(new RegExp(pattern, 'g'))].map((match) => match.slice(1)),
-    request: (replica: number, path: string, cookie = '', form?: Record<string, string>) =>
-      fetch(`http://127.0.0.1:${port + replica - 1}${path}`, {
-        headers: { cookie, connection: 'close' },
-        ...(form && { method: 'POST', body: new URLSearchParams(form) }),
-      }),
-  };
-}
-
 it('keeps its sessions, its rate limit, its mails and its cron schedule while a replica is killed', async () => {
-  const { matches, request, stop } = await startService();
+  const { matches, request, logIn, stop } = await startService({ REPORT_CRON: '* * * * * *' });
   const starts = () => matches('replica (\\d): serving \\S+ as process (\\d+)');
   const reports = () => matches('sent mail (\\S+) to admin@example.com: Report of (\\S+)');
-  const logIn = async (replica: number, user: string) =>
-    (await request(replica, '/login', '', { user })).headers.get('set-cookie')?.split(';')[0];
   await until(
     'the replicas start and report',
     () => starts().length === 3 && reports().length > 0,
@@ -54,8 +16,8 @@ it('keeps its sessions, its rate limit, its mails and its cron schedule while a 
   );
 
   // Each replica creates a session and counts an invitation, so it does not matter which replica dies.
-  const replicas = [1, 2, 3];
-  const cookies = await Promise.all(replicas.map((replica) => logIn(replica, `user${replica}`)));
+  const cookies = await Promise.all(REPLICAS.map((replica) => logIn(replica, `user${replica}`)));
+  expect((await request(2, '/login', '', { user: 'user1', password: 'wrong' })).status).toBe(401);
   const accepted: string[] = [];
   async function invite(replica: number, to: string): Promise<number> {
     const { status } = await request(replica, '/invitations', cookies[0], { to });
@@ -63,7 +25,7 @@ it('keeps its sessions, its rate limit, its mails and its cron schedule while a 
     return status;
   }
   expect((await request(1, '/invitations', '', { to: 'nobody' })).status).toBe(401);
-  expect(await Promise.all(replicas.map((replica) => invite(replica, `early${replica}`)))).toEqual([
+  expect(await Promise.all(REPLICAS.map((replica) => invite(replica, `early${replica}`)))).toEqual([
     202, 202, 202,
   ]);
 
@@ -77,10 +39,10 @@ it('keeps its sessions, its rate limit, its mails and its cron schedule while a 
   process.kill(Number(starts().find(([replica]) => replica === victim)?.[1]), 'SIGKILL');
   const killedAt = Date.now();
 
-  const survivors = replicas.filter((replica) => replica !== Number(victim));
+  const survivors = REPLICAS.filter((replica) => replica !== Number(victim));
   const usersAt = (replica: number) =>
     Promise.all(cookies.map(async (cookie) => (await request(replica, '/me', cookie)).json()));
-  const users = replicas.map((replica) => ({ user: `user${replica}` }));
+  const users = REPLICAS.map((replica) => ({ user: `user${replica}` }));
   expect(await Promise.all(survivors.map(usersAt))).toEqual([users, users]);
   const late = [...survivors, ...survivors].map((replica, i) => invite(replica, `late${i}`));
   expect((await Promise.all(late)).sort()).toEqual([202, 202, 429, 429]);
