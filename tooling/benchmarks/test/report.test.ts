@@ -21,6 +21,17 @@ function result(unit: Result['unit'], smalti: number, etcd: number): Result {
   );
 }
 
+test('a table of absolute times shows the best round, and an event that only one round had', () => {
+  const round = (ms: number, lost: number) =>
+    new Map([['line', measured(ms, { cpuUs: null, counts: { lost } })]]);
+  const rounds = new Map([['smalti', [round(300, 0), round(100, 2), round(200, 0)]]]);
+  const times = summarizeRounds({ ...row('ms', contender('smalti')), showsBest: true }, rounds, 0);
+  expect(markdownTable(times).split('\n').toSpliced(1, 1)).toEqual([
+    '|  | system | best ms | median ms | worst ms | lost | note |',
+    '| line | smalti | 100 | 200 | 300 | 2 | about smalti |',
+  ]);
+});
+
 test('a Markdown table shows the details of a system beside its ratio', () => {
   expect(markdownTable(result('a second', 12_345.6, 10_000))).toMatchInlineSnapshot(`
     "|  | system | a second | min to max | p50 ms | p99 ms | CPU µs / key | client CPU µs | compared with smalti | note |

@@ -30,7 +30,8 @@ function escapeXml(text: string): string {
  */
 export function chart(all: readonly Result[]): string {
   const results = all.filter(
-    ({ lines, isPaced }) => !isPaced && lines.some(({ systems }) => systems.length > 1),
+    ({ lines, isPaced, showsBest }) =>
+      !isPaced && !showsBest && lines.some(({ systems }) => systems.length > 1),
   );
   const parts: string[] = [];
   let y = 8;

@@ -30,6 +30,9 @@ const PUBLISHED_COMPARISONS: Readonly<Record<string, Comparison | null>> = {
   'join-link': { workload: 'catch-up with 90 MB of JSON', peer: 'etcd' },
   checkpoint: null,
   machines: null,
+  'set-release': null,
+  'busy-write': null,
+  'busy-failover': null,
   scale: null,
 };
 

@@ -1,6 +1,6 @@
 import type { Contender, Measured, Row } from '../rows/row.ts';
 
-/** One system's result for one test case (line) of a benchmark. Each figure is the median over the rounds. */
+/** One system's result for one test case (line) of a benchmark. Each figure but the `counts` is the median over the rounds. */
 export interface SystemResult extends Measured {
   readonly name: string;
   readonly about: string;
@@ -18,7 +18,7 @@ export interface LineResult {
 }
 
 /** The result of one benchmark (row). */
-export interface Result extends Pick<Row, 'name' | 'title' | 'unit' | 'each' | 'isPaced'> {
+export interface Result extends Pick<Row, 'name' | 'title' | 'unit' | 'each' | 'isPaced' | 'showsBest'> {
   readonly rounds: number;
   /** The fraction of the machine's cores that unrelated processes used during the benchmark. */
   readonly others: number;
@@ -77,7 +77,7 @@ export function summarizeRounds(
   others: number,
   failed: Readonly<Record<string, number>> = {},
 ): Result {
-  const { name, title, unit, each, isPaced = false } = row;
+  const { name, title, unit, each, isPaced = false, showsBest } = row;
   const count = Math.max(0, ...[...rounds.values()].map(({ length }) => length));
   const lines = row.lines.map((line) => summarizeLine(row, line, rounds));
   return {
@@ -86,6 +86,7 @@ export function summarizeRounds(
     unit,
     each,
     isPaced,
+    ...(showsBest && { showsBest }),
     rounds: count,
     others,
     failed,
@@ -133,6 +134,9 @@ function medianOf({ name, about }: Contender, all: readonly Measured[]): Omit<Sy
   const more = Object.fromEntries(
     [...heads].map((head) => [head, of(({ more }) => more?.[head]) ?? Number.NaN]),
   );
+  const counts: Record<string, number> = {};
+  for (const [head, count] of all.flatMap((round) => Object.entries(round.counts ?? {})))
+    counts[head] = (counts[head] ?? 0) + count;
   const [p50, p99] = [of(({ latency }) => latency?.p50), of(({ latency }) => latency?.p99)];
   return {
     name,
@@ -140,8 +144,9 @@ function medianOf({ name, about }: Contender, all: readonly Measured[]): Omit<Sy
     value: median(values),
     spread: [Math.min(...values), Math.max(...values)],
     latency: p50 === null || p99 === null ? null : { p50, p99 },
-    cpuUs: of(({ cpuUs }) => cpuUs) ?? Number.NaN,
+    cpuUs: of(({ cpuUs }) => cpuUs),
     loadUs: of(({ loadUs }) => loadUs),
     ...(heads.size === 0 ? {} : { more }),
+    ...(Object.keys(counts).length === 0 ? {} : { counts }),
   };
 }

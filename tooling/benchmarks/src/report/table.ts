@@ -42,9 +42,18 @@ export function describeFaster(first: string, other: string, ratio: number): str
   return `${ratio > 1 ? first : other} is ${formatRatio(factor)} × as fast`;
 }
 
-const LEADING_COLUMNS: readonly Column[] = [
+const NAME_COLUMNS: readonly Column[] = [
   { figures: false, head: () => '', cell: ({ line, system, first }) => (system === first ? line : '') },
   { figures: false, head: () => 'system', cell: ({ system }) => system.name },
+];
+
+const BEST_TIME_COLUMNS: readonly Column[] = [
+  { figures: true, head: () => 'best ms', cell: ({ system }) => formatNumber(system.spread[0]) },
+  { figures: true, head: () => 'median ms', cell: ({ system }) => formatNumber(system.value) },
+  { figures: true, head: () => 'worst ms', cell: ({ system }) => formatNumber(system.spread[1]) },
+];
+
+const MEDIAN_COLUMNS: readonly Column[] = [
   {
     figures: true,
     head: ({ unit }) => (unit === 'ms' ? 'time' : 'a second'),
@@ -65,19 +74,21 @@ const TRAILING_COLUMNS: readonly Column[] = [
   {
     figures: false,
     head: ({ lines, isPaced }) => `${isPaced ? 'p99 ' : ''}compared with ${lines[0]?.systems[0]?.name}`,
-    cell: ({ system, first }) =>
-      system === first ? '' : describeFaster(first.name, system.name, system.firstIs),
+    cell: ({ result, system, first }) =>
+      system === first || result.showsBest ? '' : describeFaster(first.name, system.name, system.firstIs),
   },
   { figures: false, head: () => 'note', cell: ({ system }) => system.about },
 ];
 
 /** Returns the columns that are specific to this benchmark. */
 function extraColumns(result: Result): Column[] {
-  const all = result.lines.flatMap(({ systems }) => systems.flatMap(({ more = {} }) => Object.keys(more)));
+  const all = result.lines.flatMap(({ systems }) =>
+    systems.flatMap(({ more, counts }) => Object.keys({ ...more, ...counts })),
+  );
   return [...new Set(all)].map((name) => ({
     figures: true,
     head: () => name,
-    cell: ({ system }) => formatNumber(system.more?.[name]),
+    cell: ({ system }) => system.counts?.[name]?.toString() ?? formatNumber(system.more?.[name]),
   }));
 }
 
@@ -92,8 +103,9 @@ function buildCells(result: Result): Cells {
   const places = result.lines.flatMap(({ line, systems }) =>
     systems.map((system): CellContext => ({ result, line, system, first: systems[0] ?? system })),
   );
-  const columns = [...LEADING_COLUMNS, ...extraColumns(result), ...TRAILING_COLUMNS].filter(({ cell }) =>
-    places.some((place) => cell(place) !== ''),
+  const valueColumns = result.showsBest ? BEST_TIME_COLUMNS : MEDIAN_COLUMNS;
+  const columns = [...NAME_COLUMNS, ...valueColumns, ...extraColumns(result), ...TRAILING_COLUMNS].filter(
+    ({ cell }) => places.some((place) => cell(place) !== ''),
   );
   return {
     columns,

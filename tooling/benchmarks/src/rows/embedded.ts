@@ -1,17 +1,14 @@
-import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { makeScratch, removeScratch } from '../scratch.ts';
 import { EmbeddedCluster, type EmbeddedTask } from '../systems/embedded.ts';
 import { buildHashicorpRaft } from '../systems/hashicorp-raft.ts';
 import { ORDER_MACHINES } from '../systems/order-machines.ts';
-import { ROOT } from '../systems/smalti.ts';
+import { ROOT, withRelease } from '../systems/smalti.ts';
 import { BARE_PIPELINE, HASHICORP_RAFTS } from './peers.ts';
 import type { Build, Contender, Measured, Row, RunSize } from './row.ts';
 import { toThroughput } from './throughput.ts';
 
 const COMMAND_BYTES = 128;
 const MIB = 1024 * 1024;
-const RELEASED_PACKAGE = join(ROOT, 'tooling/compatibility/released/0.5.0/program.tar.gz');
 
 type CommandLine = readonly [string, ...string[]];
 type Work = Pick<EmbeddedTask, 'inFlight' | 'bytes'>;
@@ -134,14 +131,8 @@ export function machinesRow(builds: readonly Build[]): Row {
     about: 'the recorded bundle of that release',
     needs: [],
     async measure(size) {
-      const folder = makeScratch();
-      try {
-        execFileSync('tar', ['-C', folder, '-xzf', RELEASED_PACKAGE]);
-        const measured = await measureMachine('defineMachine', folder, size);
-        return new Map(lines.map((line) => [line, measured]));
-      } finally {
-        removeScratch(folder);
-      }
+      const measured = await withRelease('0.5.0', (folder) => measureMachine('defineMachine', folder, size));
+      return new Map(lines.map((line) => [line, measured]));
     },
   };
   return {

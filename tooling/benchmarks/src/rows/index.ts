@@ -1,4 +1,5 @@
 import { bullmqRow } from './bullmq.ts';
+import { busyFailoverRow, busyWriteRow } from './busy-host.ts';
 import {
   joinBusyRow,
   joinLargeRow,
@@ -20,7 +21,7 @@ import { pagingRow } from './paging.ts';
 import type { Build, Row } from './row.ts';
 import { scaleRows } from './scale.ts';
 import { steadyRow } from './steady.ts';
-import { getCommandRow, pipelineRow, scriptRow, setCommandRow } from './throughput.ts';
+import { getCommandRow, pipelineRow, scriptRow, setCommandRow, setReleaseRow } from './throughput.ts';
 
 /** Returns all benchmarks in order. The first build is the baseline for the others. */
 export function allRows(builds: readonly Build[], scaleSteps: readonly string[] | null = null): Row[] {
@@ -51,6 +52,9 @@ export function allRows(builds: readonly Build[], scaleSteps: readonly string[] 
     restartCheckpointRow,
     restartManyRow,
     machinesRow,
+    setReleaseRow,
+    busyWriteRow,
+    busyFailoverRow,
     pagingRow,
     bulkLoadRow,
     largeBulkLoadRow,

@@ -18,12 +18,14 @@ export interface Measured {
   readonly value: number;
   /** Response latency in milliseconds; null if there are no responses to wait for. */
   readonly latency: { readonly p50: number; readonly p99: number } | null;
-  /** The CPU time of all the system's processes per operation, in core-microseconds. */
-  readonly cpuUs: number;
+  /** The CPU time of all the system's processes per operation, in core-microseconds; null if it is not measured. */
+  readonly cpuUs: number | null;
   /** The load generator's CPU time; null if there is no load generator, or if it runs inside one of the system's processes. */
   readonly loadUs: number | null;
   /** Figures specific to this benchmark, by column heading. */
   readonly more?: Readonly<Record<string, number>>;
+  /** Numbers of events, by column heading. They are summed over the rounds, because a median would hide a rare event. */
+  readonly counts?: Readonly<Record<string, number>>;
   /** Faults that did not prevent the measurement, such as a stalled node. */
   readonly warnings?: readonly string[];
   /** If true, the system waited for a timeout, so this round is counted but its figures are not used. */
@@ -57,6 +59,8 @@ export interface Row {
   readonly unit: 'a second' | 'ms';
   /** If true, all systems are offered the same rate, so their ratios compare the p99 latency. */
   readonly isPaced?: boolean;
+  /** If true, the times matter in themselves, so the table has the best, the median and the worst round instead of ratios. */
+  readonly showsBest?: boolean;
   /** The unit of work for which CPU time is reported. */
   readonly each: string;
   readonly lines: readonly string[];

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePorts } from '@smalti/config/free-port';
@@ -14,9 +15,23 @@ export function programOf(root: string): string {
   return join(root, 'apps/node-cluster/dist/main.js');
 }
 
+/** Unpacks the recorded bundle of a release into a folder, which is removed after `use`. */
+export async function withRelease<T>(version: string, use: (folder: string) => Promise<T>): Promise<T> {
+  const folder = makeScratch();
+  try {
+    const archive = join(ROOT, 'tooling/compatibility/released', version, 'program.tar.gz');
+    execFileSync('tar', ['-C', folder, '-xzf', archive]);
+    return await use(folder);
+  } finally {
+    removeScratch(folder);
+  }
+}
+
 export interface SmaltiSettings {
   /** The root of a built checkout. */
   readonly root?: string;
+  /** The `smalti` command to run, by default that of `root`. */
+  readonly program?: string;
   /** The contents of the configuration file. */
   readonly config?: object;
   /** The initial number of nodes. Default 3. */
@@ -63,8 +78,8 @@ export class SmaltiMembers implements Members {
   #syncSeenAt: number | null | undefined;
   transferMs: number | null = null;
 
-  private constructor({ root = ROOT, config = {} }: SmaltiSettings) {
-    this.#program = programOf(root);
+  private constructor({ root = ROOT, program = programOf(root), config = {} }: SmaltiSettings) {
+    this.#program = program;
     const files = { 'group.key': 'k'.repeat(32), token: TOKEN, 'config.json': JSON.stringify(config) };
     const [key, token, configuration] = Object.entries(files).map(([name, content]) => {
       const path = join(this.#directory, name);
