@@ -141,7 +141,7 @@ export class Calls {
   /** The id of the request that opens a client session on this connection; 0 if there is none. */
   #sessionRequestId = 0;
   #openWriteCount = 0;
-  /** How long the last successful write or renewal took. */
+  /** How long the last successful write or renewal took, not counting its attempts on other nodes. */
   #lastWriteMs = 0;
   readonly #writeEnded = new Notifier();
 
@@ -448,7 +448,8 @@ export class Calls {
       return true;
     }
     call.lane.progressAt = now;
-    if (spec.kind === 'write' || spec.kind === 'renewal') this.#lastWriteMs = now - call.calledAt;
+    if (spec.kind === 'write' || spec.kind === 'renewal')
+      this.#lastWriteMs = now - (Number.isFinite(call.sentAt) ? call.sentAt : call.calledAt);
     this.#markSettled(call);
     call.resolve({ id, answer });
     return true;

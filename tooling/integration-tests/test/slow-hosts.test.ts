@@ -33,3 +33,15 @@ it.each([
   expect(cluster.node(leader).group.status()).toMatchObject({ role: 'leader', term });
   await cluster.close();
 });
+
+it('a leader that was replaced during a pause applies a write from its grace period once', async () => {
+  const cluster = await testCluster({ skipIdleTime: false });
+  const paused = await cluster.leader();
+  const rows = cluster.node(paused).vec<number>('rows');
+  await rows.push(1);
+  cluster.pause(paused, 2_500);
+  await rows.push(2);
+  expect(await cluster.leader()).not.toBe(paused);
+  expect(await Array.fromAsync(rows)).toEqual([1, 2]);
+  await cluster.close();
+});

@@ -54,7 +54,7 @@ export interface Timing {
   readonly electionMaxMs: number;
   /**
    * A leader steps down if a disk write has been pending for this long, and a quorum of other voters has stored more. If they are
-   * healthy but not ahead, it waits five times as long. Default `electionMaxMs`.
+   * slow too, or healthy but not ahead, it waits up to five times as long. Default `electionMaxMs`.
    */
   readonly diskStallMs: number;
   /** How long a leader holds back a new commit index, hoping to piggyback it on the next entries. Default a twentieth of `heartbeatMs`. */

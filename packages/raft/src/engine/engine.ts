@@ -418,7 +418,7 @@ export class Engine {
 
   #handleDeadlines(): void {
     const core = this.#core;
-    const { now, options } = core;
+    const { now } = core;
     if (core.role !== 'leader') {
       expireReads(core);
       if (now >= core.electionAt) campaign(core);
@@ -429,7 +429,8 @@ export class Engine {
     if (now >= quorumDeadline(core, this.#quorumContactAt())) {
       loseQuorum(core);
     } else if (othersStoreBetter(core)) {
-      handOver(core, `its disk has not completed a write for ${options.diskStallMs} ms`);
+      const pendingMs = Math.round(now - (core.disk.pending[0]?.at ?? now));
+      handOver(core, `its disk has not completed a write for ${pendingMs} ms`);
     } else if (now >= core.heartbeatAt) {
       checkEventLoop(core, now - core.heartbeatAt);
       expireTransfer(core);

@@ -87,6 +87,7 @@ export function stageReset(
     at: core.now,
     installs: index,
     outdoneAt: null,
+    othersTookMs: null,
   });
   const commit = Math.max(core.commit, index) as Index;
   core.effects.push({
@@ -119,6 +120,7 @@ export function flushWrites(core: Core): void {
     at: core.now,
     installs: 0 as Index,
     outdoneAt: null,
+    othersTookMs: null,
   });
   core.effects.push({
     type: 'persist',

@@ -15,12 +15,12 @@ export const BUGS: readonly Bug[] = [
     'hung-leader-stays': {
       what: 'H29: A leader whose disk hangs never steps down',
       symptom: /after the leader has a hung disk/,
-      marks: { 'quorum-is-ahead': 'false', 'hung-disk-factor': 'Infinity' },
+      marks: { 'tolerated-write': 'Infinity' },
     },
     'steps-down-for-nobody': {
       what: 'A leader steps down for its disk although the other disks are as slow',
       symptom: /no writes are served|no node could do better/,
-      marks: { 'quorum-is-ahead': 'true' },
+      marks: { 'tolerated-write': 'options.diskStallMs' },
     },
   }),
 ];

@@ -231,8 +231,8 @@ function yieldTo(core: Core, rival: MemberKey): void {
 export function handlePreVote(core: Core, from: MemberKey, message: PreVote): void {
   const isWanted = message.term > core.term && !leaderIsAlive(core) && !isElectionPending(core);
   const isEligible = isUpToDate(core, message.last);
-  // A hung disk could not store the vote, and the candidate would wait for it.
-  const granted = isWanted && isEligible && !diskIsStalled(core);
+  // A hung or full disk could not store the vote, and the candidate would wait for it.
+  const granted = isWanted && isEligible && !diskIsStalled(core) && !core.disk.full;
   if (isWanted && !isEligible) core.rejectedPreVoteAt = core.now;
   if (granted) yieldTo(core, from);
   const term = granted ? message.term : core.term;

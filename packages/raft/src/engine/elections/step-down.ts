@@ -1,8 +1,8 @@
 import type { MemberKey } from '@smalti/core';
-import { type Core, diskIsStalled } from '../state/core.ts';
-import { hasQuorum } from '../state/quorum.ts';
+import type { Core, PendingWrite } from '../state/core.ts';
+import { hasQuorum, quorumValue, votersOf } from '../state/quorum.ts';
 import { maxQuorumSilenceMs, minPauseMs } from '../timing.ts';
-import { isHealthy, isResponsive, rankSuccessors } from './transfer.ts';
+import { isHealthy, isResponsive } from './transfer.ts';
 
 /*
  * These rules decide when a leader must step down. An election on a busy host is slow, so a leader stays unless another could do better.
@@ -12,8 +12,9 @@ import { isHealthy, isResponsive, rankSuccessors } from './transfer.ts';
 const MIN_ADVANTAGE_SHARE = 3 / 4;
 /** A failover takes about as long as this many writes of the other voters, so a shorter delay does not justify one. */
 const FAILOVER_WRITES = 6;
-/** A write that has been pending for this multiple of `diskStallMs` counts as hung. */
+/** A disk counts as hung, and then as dead, when a write has been pending for these multiples of `diskStallMs`. */
 const HUNG_DISK_FACTOR = 5;
+const DEAD_DISK_FACTOR = 30;
 
 /** Records a pause of this leader's process, which shows in overdue heartbeats. */
 export function detectPause(core: Core): void {
@@ -31,26 +32,41 @@ export function quorumDeadline({ resumedAt, options }: Core, contactAt: number):
   );
 }
 
-/** Compares this leader's oldest pending write with the progress of the other voters. Returns true if they would do better without it. */
+/** Compares this leader's oldest pending write with the progress of the other voters. Returns true if it should hand over now. */
 export function othersStoreBetter(core: Core): boolean {
   const { now, options, disk } = core;
   const write = disk.pending[0];
   if (write === undefined || now < write.at + options.heartbeatMs) return false;
-  const othersAreQuorum = (counts: (key: MemberKey) => boolean): boolean =>
-    hasQuorum(
-      core.log.configuration,
-      (key) => key !== options.self && isResponsive(core, key) && counts(key),
-    );
-  const isAhead = (key: MemberKey): boolean => (core.peers.get(key)?.match ?? 0) > disk.durable;
   const advantageMs = MIN_ADVANTAGE_SHARE * options.diskStallMs;
-  const hungAt = write.at + /* mark: hung-disk-factor */ HUNG_DISK_FACTOR * options.diskStallMs;
-  // A follower that needs entries from the hung disk never gets ahead, and may report a stall. A voter that is ahead can supply them.
-  const hasSupplier = (): boolean => rankSuccessors(core, isAhead).length > 0;
-  const doBetter =
-    /* mark: quorum-is-ahead */ othersAreQuorum(isAhead) ||
-    (now + advantageMs >= hungAt && othersAreQuorum((key) => isHealthy(core, key) || hasSupplier()));
-  write.outdoneAt = doBetter ? (write.outdoneAt ?? now) : null;
-  if (write.outdoneAt === null || !diskIsStalled(core)) return false;
-  const worthwhileAt = write.at + FAILOVER_WRITES * (write.outdoneAt - write.at);
-  return now >= Math.max(write.outdoneAt + advantageMs, Math.min(worthwhileAt, hungAt));
+  const dueAt = write.at + /* mark: tolerated-write */ toleratedWriteMs(core, write);
+  // The evidence counts only once it would justify a hand-over soon.
+  write.outdoneAt = now + options.diskStallMs >= dueAt ? (write.outdoneAt ?? now) : null;
+  return write.outdoneAt !== null && now >= Math.max(dueAt, write.outdoneAt + advantageMs);
+}
+
+/** Returns how long the write may take. The weaker the evidence that the others would do better, the longer the leader waits. */
+function toleratedWriteMs(core: Core, write: PendingWrite): number {
+  const { self, diskStallMs } = core.options;
+  const { configuration } = core.log;
+  const othersAreQuorum = (counts: (key: MemberKey) => boolean): boolean =>
+    hasQuorum(configuration, (key) => key !== self && counts(key));
+  const isAhead = (key: MemberKey): boolean =>
+    isResponsive(core, key) && (core.peers.get(key)?.match ?? 0) > core.disk.durable;
+  // A follower that needs entries from the hung disk never gets ahead, and may report a stall.
+  const isAble = (key: MemberKey): boolean =>
+    isAhead(key) ||
+    isHealthy(core, key) ||
+    (isResponsive(core, key) && core.peers.get(key)?.pendingReadTicket !== null);
+  const hungMs = HUNG_DISK_FACTOR * diskStallMs;
+  if (othersAreQuorum(isAhead)) {
+    const sinceAckMs = quorumValue(configuration, (key) =>
+      isAhead(key) ? core.now - (core.peers.get(key)?.matchedAt ?? 0) : 0,
+    );
+    write.othersTookMs ??= core.now - sinceAckMs - write.at;
+    return Math.min(Math.max(diskStallMs, FAILOVER_WRITES * write.othersTookMs), hungMs);
+  }
+  if (othersAreQuorum(isAble)) return hungMs;
+  // A voter that is ahead may reach voters that this leader cannot.
+  const mayBeReplaced = othersAreQuorum(() => true) && votersOf(configuration).some(isAhead);
+  return mayBeReplaced ? DEAD_DISK_FACTOR * diskStallMs : Number.POSITIVE_INFINITY;
 }

@@ -80,6 +80,8 @@ export interface PendingWrite {
   readonly installs: Index;
   /** Leader only: the time since which the other voters could have done better than this write, or null. See `step-down.ts`. */
   outdoneAt: number | null;
+  /** Leader only: how long a quorum of the other voters took to get ahead of this write, or null. */
+  othersTookMs: number | null;
 }
 
 /** The answers to a request for votes or pre-votes, including this node's own. */

@@ -4,7 +4,7 @@ import type { Input } from '../../../src/engine/io.ts';
 import type { Message } from '../../../src/engine/messages.ts';
 import { Cluster } from '../support/cluster.ts';
 import { append, at, EngineHarness, heartbeat, messages } from '../support/engine-harness.ts';
-import { key, TIMING } from '../support/members.ts';
+import { createLogMetadata, key, TIMING } from '../support/members.ts';
 
 const { electionMinMs, electionMaxMs } = TIMING;
 const FIVE = ['a', 'b', 'c', 'd', 'e'];
@@ -92,6 +92,14 @@ it('a voter grants no pre-vote while its disk hangs', () => {
   expect(ask()).toMatchObject([{ granted: false }]);
   harness.completeAllWrites();
   expect(ask()).toMatchObject([{ granted: true }]);
+});
+
+it('a voter grants no pre-vote while its disk is full', () => {
+  const harness = new EngineHarness({ term: 2 });
+  harness.receive('b', append(2, at(1, 1), [2]), 'slow');
+  harness.step({ type: 'disk-full', seq: 1, shape: createLogMetadata(harness.entries) });
+  harness.advanceBy(electionMinMs);
+  expect(messages(harness.receive('c', preVoteRequest(3), 'slow'))).toMatchObject([{ granted: false }]);
 });
 
 describe('a candidate that has timed out', () => {

@@ -25,7 +25,7 @@ describe('a leader whose disk hangs', () => {
     const startAt = harness.now;
     for (const name of stalled) harness.step({ type: 'stall', member: key(name), stalled: true });
     harness.step({ type: 'propose', drafts: [{ kind: 3, payload: new Uint8Array(1) }] });
-    while (harness.now < startAt + 20 * diskStallMs) {
+    while (harness.now < startAt + 40 * diskStallMs) {
       for (const [name, ms] of Object.entries(storesAfterMs))
         if (ms !== null) harness.receive(name, ack(2, harness.now >= startAt + ms ? 3 : 2), 'slow');
       harness.tick();
@@ -48,19 +48,37 @@ describe('a leader whose disk hangs', () => {
 
   it('waits until the others have been ahead for a while after a shared hang', () => {
     const hangMs = 8 * diskStallMs - 1;
-    expect(stepsDownAfter({ b: hangMs, c: hangMs }, ['a', 'b', 'c'])).toBeCloseTo(8.75, 0);
+    expect(stepsDownAfter({ b: hangMs, c: hangMs }, ['a', 'b', 'c'])).toBe(9);
   });
 
   it('steps down after five times diskStallMs if the others may need its entries', () => {
     const between = (count: number) => count >= 5 && count <= 5.25;
     expect(stepsDownAfter({ b: NEVER, c: NEVER })).toSatisfy(between);
-    expect(stepsDownAfter({ b: 0, c: NEVER }, ['c'])).toSatisfy(between);
+    expect(stepsDownAfter({ b: 0, c: NEVER })).toSatisfy(between);
+  });
+
+  it('steps down after thirty times diskStallMs for one voter that is ahead, and may reach the rest', () => {
+    expect(stepsDownAfter({ b: 0, c: null })).toBeCloseTo(30, 0);
+    expect(stepsDownAfter({ b: 0, c: NEVER }, ['c'])).toBeCloseTo(30, 0);
+  });
+
+  it('does not take its own queue for the slowness of the others', () => {
+    const harness = leader();
+    const startAt = harness.now;
+    for (let i = 0; i < 2; i++)
+      harness.step({ type: 'propose', drafts: [{ kind: 3, payload: new Uint8Array(1) }] });
+    for (let ticks = 0; harness.engine.role === 'leader'; ticks++) {
+      for (const name of ['b', 'c']) harness.receive(name, ack(2, 4), 'slow');
+      if (ticks === 4) harness.completeWrite();
+      harness.tick();
+    }
+    expect(harness.now - startAt).toBeLessThan(1.5 * diskStallMs);
   });
 
   it('stays if no others could do better', () => {
     expect(stepsDownAfter({})).toBe(NEVER);
     expect(stepsDownAfter({ b: 0 })).toBe(NEVER);
-    expect(stepsDownAfter({ b: 0, c: null })).toBe(NEVER);
+    expect(stepsDownAfter({ b: NEVER, c: null })).toBe(NEVER);
     expect(stepsDownAfter({ b: NEVER, c: NEVER }, ['c'])).toBe(NEVER);
   });
 });
@@ -68,12 +86,13 @@ describe('a leader whose disk hangs', () => {
 it.each([
   [0, electionMinMs],
   [80, 320],
+  [180, 3 * electionMaxMs],
 ])('a leader whose last write took %i ms waits %i ms for its successor', (writeMs, waitMs) => {
   const harness = leader();
   const propose = () => harness.step({ type: 'propose', drafts: [{ kind: 3, payload: new Uint8Array(1) }] });
   propose();
   harness.now += writeMs;
-  harness.completeAllWrites();
+  harness.receive('b', ack(2, 3));
   const startAt = harness.now;
   harness.step({ type: 'transfer', to: 'b' });
   while (propose().some(({ type }) => type === 'refused')) {

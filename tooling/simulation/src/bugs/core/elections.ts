@@ -1,5 +1,5 @@
 import { type Bug, bugsFor } from '../bug.ts';
-import { simulate } from './simulate.ts';
+import { simulate, simulateSlowElections } from './simulate.ts';
 
 /** Bugs in elections, in bootstrap, and in detecting a data directory that was copied or rolled back. */
 export const ELECTION_BUGS: readonly Bug[] = [
@@ -39,16 +39,19 @@ export const ELECTION_BUGS: readonly Bug[] = [
       seed: 4,
       marks: { 'quorum-of-votes': '2 * [...votes.keys()].filter(isSure).length > core.bonded.size + 1' },
     },
-    'pre-votes-count-as-votes': {
-      what: 'A candidate that has timed out adds a late vote to its pre-votes',
-      marks: { 'counted-votes': '(core.ballot && (core.preVotes ?? validVotes(core)))' },
-    },
     'half-is-enough': {
       what: 'H3: A quorum is half of the voters, rounded down',
       seed: 4,
       file: 'packages/raft/src/engine/state/quorum.ts',
       find: '  return Math.floor(count / 2) + 1;',
       replace: '  return Math.floor(count / 2);',
+    },
+  }),
+  ...bugsFor(simulateSlowElections, /^a leader is elected by a majority of the voters:/, {
+    'pre-votes-count-as-votes': {
+      what: 'A candidate that has timed out adds a late vote to its pre-votes',
+      seed: 2,
+      marks: { 'counted-votes': '(core.ballot && (core.preVotes ?? validVotes(core)))' },
     },
   }),
   ...bugsFor(simulate, /^a directory is open in only one process:/, {

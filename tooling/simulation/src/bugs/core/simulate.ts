@@ -7,6 +7,15 @@ export async function simulate(seed: number): Promise<readonly string[]> {
   return await findProblems(draw(seed));
 }
 
+/** Runs a seed's cluster through a long series of slow elections, without other faults. */
+export async function simulateSlowElections(seed: number): Promise<readonly string[]> {
+  await import('../../limits/load.ts');
+  const { draw } = await import('../../run/plan.ts');
+  const lengthMs = 90_000;
+  const faults = [{ at: 0, fault: 'slow elections', params: { syncMs: 1_000 }, forMs: lengthMs }];
+  return await findProblems({ ...draw(seed), workloads: ['trickle'], faults, lengthMs });
+}
+
 /** Runs a seed as `pnpm sim --paged` does. */
 export async function simulatePaged(seed: number): Promise<readonly string[]> {
   await import('../../limits/load.ts');
