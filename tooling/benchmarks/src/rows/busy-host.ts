@@ -87,6 +87,7 @@ export function busyWriteRow(builds: readonly Build[]): Row {
 }
 
 async function measureFailover(group: ApplicationGroup, line: string, size: RunSize): Promise<Measured> {
+  await group.callAll('acquireLock');
   const undisturbed = await group.readRoles();
   await group.callAll('startLoad', WRITE_INTERVAL_MS);
   await group.callAll('disturb', DISTURBANCES[line] ?? {});
@@ -128,9 +129,9 @@ async function measureFailovers(settings: GroupSettings, size: RunSize): Promise
     const group = running.use(
       await ApplicationGroup.start({ ...settings, canHangDisks: line === HUNG_DISK_LINE }),
     );
-    await group.callAll('acquireLock');
     groups.push([line, group]);
   }
+  await Promise.all(groups.map(([, group]) => group.callAll('readLeadership')));
   return new Map(
     await Promise.all(
       groups.map(async ([line, group]) => [line, await measureFailover(group, line, size)] as const),
