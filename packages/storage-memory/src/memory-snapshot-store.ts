@@ -268,6 +268,8 @@ export class MemorySnapshotStore implements SnapshotStore {
       }
     } catch (error) {
       if (!(error instanceof DamagedChunk)) throw error;
+      // The read removes a corrupt chunk. Otherwise no `put` would replace it, and every later commit would fail too.
+      this.#read(error.part);
       return { names, missing: missing ?? error.part, lacksParent: true };
     }
     return { names, missing, lacksParent };
