@@ -432,11 +432,12 @@ export class Engine {
       const pendingMs = Math.round(now - (core.disk.pending[0]?.at ?? now));
       handOver(core, `its disk has not completed a write for ${pendingMs} ms`);
     } else if (now >= core.heartbeatAt) {
-      checkEventLoop(core, now - core.heartbeatAt);
+      const lateMs = now - core.heartbeatAt;
+      checkEventLoop(core, lateMs);
       expireTransfer(core);
       const { round } = core;
       heartbeatOrQuiesce(core);
-      if (core.round > round) timeRound(core);
+      if (core.round > round) timeRound(core, lateMs);
       notifyRemoved(core);
     } else {
       // After a clock jump, fetch the peers' clocks right away.

@@ -106,9 +106,12 @@ export function checkDiskSpeed(core: Core): void {
 // The event loop
 
 /** Times the round of heartbeats that was just sent. */
-export function timeRound({ slowness: { loop }, round, now }: Core): void {
+export function timeRound(core: Core, lateMs: number): void {
+  const { loop } = core.slowness;
+  const isLate = lateMs >= scaleToTimeout(core, SLOW_MS);
   loop.rounds += 1;
-  loop.round = { number: round, at: now };
+  if (isLate) loop.lateRounds += 1;
+  loop.round = { number: core.round, at: core.now, isLate };
 }
 
 /**
@@ -123,7 +126,7 @@ export function timeHeartbeatReply(
 ): void {
   if (clock === undefined || loop.round?.number !== round) return;
   const delays = loop.replyDelays.get(from) ?? [];
-  delays.push(clock - loop.round.at);
+  delays.push({ ms: clock - loop.round.at, isRoundLate: loop.round.isLate });
   loop.replyDelays.set(from, delays);
 }
 
@@ -150,14 +153,19 @@ export function checkEventLoop(core: Core, lateMs: number): void {
   slowness.loop = newLoopWindow(now);
 }
 
-/** The followers that answered most heartbeats of this window about as quickly as they ever did. */
+/**
+ * Returns the followers that answered most heartbeats of this window about as quickly as they ever did. That must also hold for the late
+ * heartbeats alone, or followers that became busy together with the leader would be judged by the time before.
+ */
 function responsiveFollowers(core: Core): ReadonlySet<MemberKey> {
-  const { replyDelays, rounds } = core.slowness.loop;
+  const { replyDelays, rounds, lateRounds } = core.slowness.loop;
   const responsive = new Set<MemberKey>();
   for (const [key, delays] of replyDelays) {
-    const limit = Math.min(...delays) + scaleToTimeout(core, SLOW_MS) / 2;
-    const prompt = delays.filter((delay) => delay <= limit).length;
-    if (prompt >= Math.max(MIN_SLOW_SAMPLES, MIN_FAST_SHARE * rounds)) responsive.add(key);
+    const limit = Math.min(...delays.map(({ ms }) => ms)) + scaleToTimeout(core, SLOW_MS) / 2;
+    const prompt = delays.filter(({ ms }) => ms <= limit);
+    if (prompt.length < Math.max(MIN_SLOW_SAMPLES, MIN_FAST_SHARE * rounds)) continue;
+    if (prompt.filter(({ isRoundLate }) => isRoundLate).length >= MIN_FAST_SHARE * lateRounds)
+      responsive.add(key);
   }
   return responsive;
 }

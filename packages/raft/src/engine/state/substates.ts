@@ -154,14 +154,23 @@ export interface LoopWindow {
   /** The total delay of the late heartbeats. */
   blockedMs: number;
   rounds: number;
-  /** The latest heartbeat round that is being timed, and when it was sent. */
-  round: { readonly number: number; readonly at: number } | null;
+  lateRounds: number;
+  /** The latest heartbeat round that is being timed, when it was sent, and whether that was late. */
+  round: { readonly number: number; readonly at: number; readonly isLate: boolean } | null;
   /** For each follower: the follower's wall clock in each reply, minus the time at which the heartbeat was sent. */
-  readonly replyDelays: Map<MemberKey, number[]>;
+  readonly replyDelays: Map<MemberKey, { readonly ms: number; readonly isRoundLate: boolean }[]>;
 }
 
 export function newLoopWindow(since: number): LoopWindow {
-  return { since, lateHeartbeats: 0, blockedMs: 0, rounds: 0, round: null, replyDelays: new Map() };
+  return {
+    since,
+    lateHeartbeats: 0,
+    blockedMs: 0,
+    rounds: 0,
+    lateRounds: 0,
+    round: null,
+    replyDelays: new Map(),
+  };
 }
 
 /** The measurements by which a leader detects that it is slow: see `slow-leader.ts`. */

@@ -146,3 +146,26 @@ describe('a leader without answers', () => {
     expect(confirm(messages(effects))).toContainEqual(ready);
   });
 });
+
+it.each([
+  ['stay prompt', 0, true],
+  ['become busy with it', 200, false],
+])(
+  'a leader that becomes busy transfers leadership only if that helps: its followers %s',
+  (_, delayMs, transfers) => {
+    const harness = leader(['b', 'c'], { heartbeatMs: 100, electionMinMs: 1_000, electionMaxMs: 2_000 });
+    const sent: string[] = [];
+    const exchange = (afterMs: number, replyMs: number) => {
+      for (const message of messages(harness.advanceBy(afterMs))) {
+        sent.push(message.type);
+        if (message.type !== 'heartbeat') continue;
+        const reply = { ...heartbeatReply(2, message.round, 2), clock: harness.now + replyMs };
+        for (const name of ['b', 'c']) harness.receive(name, reply);
+      }
+    };
+    // Most heartbeats of the measurement window are from before the slowness.
+    for (let i = 0; i < 53; i++) exchange(100, 0);
+    for (let i = 0; i < 12; i++) exchange(400, delayMs);
+    expect(sent.includes('timeout-now')).toBe(transfers);
+  },
+);
