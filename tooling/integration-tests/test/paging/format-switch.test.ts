@@ -13,13 +13,17 @@ class SwitchingCluster extends Cluster {
   readonly oldStores = new Set(['n3']);
   /** The free bytes that the store of n3 reports, or the error of its measurement. */
   freeSpace: number | SmaltiError = 2 ** 30;
+  freeSpaceOfN2 = 2 ** 30;
 
   override joinOptions(id: string) {
     const options = super.joinOptions(id);
     if (this.oldStores.has(id)) Object.assign(this.store(id), { checkpointVersion: undefined });
-    const measureFreeSpace = (done: StoreCallback<number>): void =>
-      typeof this.freeSpace === 'number' ? done(null, this.freeSpace) : done(this.freeSpace, 0);
-    if (id === 'n3') Object.assign(this.store(id), { measureFreeSpace });
+    const measureFreeSpace = (done: StoreCallback<number>): void => {
+      const free = id === 'n2' ? this.freeSpaceOfN2 : this.freeSpace;
+      if (typeof free === 'number') done(null, free);
+      else done(free, 0);
+    };
+    if (id === 'n2' || id === 'n3') Object.assign(this.store(id), { measureFreeSpace });
     return options;
   }
 
@@ -135,6 +139,48 @@ describe('the conversion to checkpoint format 2', () => {
     expect(cluster.logs.join()).toContain('waits for disk space');
     cluster.freeSpace = 2 ** 30;
     await cluster.expectConverted(ROWS + 1);
+  });
+
+  it.each(['during', 'after'])(
+    'keeps its format and compacts the log under a leader that restarts without disk space %s it',
+    async (phase) => {
+      const cluster = await setUp();
+      await cluster.startConversion();
+      if (phase === 'after') await cluster.expectConverted();
+      cluster.freeSpace = 4096;
+      await cluster.reboot('n3');
+      await cluster.sim.runFor(3_000);
+      const format = cluster.format();
+      expect(format.unconverted === undefined).toBe(phase === 'after');
+      await cluster.sim.complete((await cluster.untilLeader()).group.members.transfer('n3'));
+      const pruned = () => cluster.member('n3').group.status().checkpoints?.pruned ?? 0;
+      const before = pruned();
+      for (let i = 0; i < 3; i++) {
+        await cluster.add(0, 20);
+        await cluster.checkpoint();
+      }
+      await cluster.expectHealthy(ROWS + 60 + (phase === 'after' ? 1 : 0));
+      expect(cluster.running.map(({ id }) => cluster.format(id))).toEqual([format, format, format]);
+      expect(pruned()).toBeGreaterThan(before);
+    },
+  );
+
+  it('notices disk space that was lost while the idle group waited for another member', async () => {
+    const cluster = await setUp();
+    cluster.oldStores.clear();
+    cluster.freeSpaceOfN2 = 4096;
+    await cluster.reboot('n2');
+    await cluster.reboot('n3');
+    await cluster.sim.runFor(5_000);
+    await cluster.sim.complete((await cluster.untilLeader()).group.members.transfer('n1'));
+    await cluster.sim.runFor(10_000);
+    cluster.freeSpace = 4096;
+    await cluster.sim.runFor(10_000);
+    cluster.freeSpaceOfN2 = 2 ** 30;
+    await cluster.sim.runFor(10_000);
+    expect(cluster.format().version).toBe(1);
+    cluster.freeSpace = 2 ** 30;
+    expect(await cluster.runUntil(() => cluster.format().version === 2, 7_000)).toBe(true);
   });
 
   it('does not wait for a store that fails to measure its space', async () => {

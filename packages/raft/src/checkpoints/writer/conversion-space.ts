@@ -36,14 +36,17 @@ export class ConversionSpace {
   /**
    * Measures again if the last result is old, or precedes `checkpoint`, which is this node's newest.
    *
-   * @returns the milliseconds until the next call is needed. An idle node with enough space needs none.
+   * @returns the milliseconds until the next call is needed. A node with enough space needs none, unless it expects a conversion.
    */
   poll(now: number, checkpoint: Anchor | null, phase: 'before' | 'during'): number {
     const { store, context, stepBytes, isRequested } = this.#deps;
     if (store.measureFreeSpace === undefined || this.#isMeasuring) return Number.POSITIVE_INFINITY;
     const leftMs =
       this.#measured?.checkpoint === checkpoint ? this.#measured.at + MAX_AGE_MS[phase] - now : 0;
-    if (leftMs > 0) return this.verdict === 'short' ? leftMs : Number.POSITIVE_INFINITY;
+    const expectsConversion = isRequested || phase === 'during';
+    // Another member's report can start a step at any time, and does not wake this node.
+    const keepsMeasuring = this.verdict === 'short' || (expectsConversion && checkpoint !== null);
+    if (leftMs > 0) return keepsMeasuring ? leftMs : Number.POSITIVE_INFINITY;
     this.#measured = { at: now, checkpoint };
     const stateBytes = store.manifests().at(-1)?.bytes ?? 0;
     if (stateBytes === 0) {
@@ -57,7 +60,7 @@ export class ConversionSpace {
     store.measureFreeSpace((error, freeBytes) => {
       this.#isMeasuring = false;
       const isShort = error === null && freeBytes < neededBytes;
-      if (isShort && this.verdict !== 'short' && (isRequested || phase === 'during'))
+      if (isShort && this.verdict !== 'short' && expectsConversion)
         context.note(
           'warn',
           `the conversion to checkpoint format 2 waits for disk space: this node needs ${Math.ceil(neededBytes / MIB)} MiB, and has ${Math.floor(freeBytes / MIB)} MiB free. Free some space or enlarge the volume; the group works as usual meanwhile`,
