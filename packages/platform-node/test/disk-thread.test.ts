@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,7 +9,7 @@ import { needs } from '@smalti/config/requirements';
 import type { DiskCallback, DiskError, DiskFile } from '@smalti/core';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type NodeDiskOptions, openDisk } from '../src/index.ts';
-import { examinePath, MAX_IDLE_MS, MAX_THREADS } from '../src/threads/thread-claim.ts';
+import { examinePath, MAX_IDLE_MS, MAX_THREADS, ThreadClaim } from '../src/threads/thread-claim.ts';
 
 vi.mock('node:fs', { spy: true });
 
@@ -159,6 +160,18 @@ describe('the thread of a disk', () => {
     expect(fs.readFileSync(join(folder, file.path)).equals(bytes)).toBe(true);
   });
 
+  it("calls back in each caller's async context, and does not keep that of the first", async () => {
+    const request = new AsyncLocalStorage<string>();
+    const disk = await openDisk(folder);
+    const contextOf = (name: string, submit: (done: () => void) => void) =>
+      new Promise((resolve) => request.run(name, submit, () => resolve(request.getStore())));
+    const beforeStart = ['a', 'b'].map((name) => contextOf(name, (done) => disk.list('', done)));
+    const ofThread = contextOf('listener', (done) => workers[0]?.once('message', done));
+    expect(await Promise.all([...beforeStart, ofThread])).toEqual(['a', 'b', undefined]);
+    const file = await createFile();
+    expect(await contextOf('c', (done) => file.writeAndSync(0, BYTES, done))).toBe('c');
+  });
+
   it('lets the event loop turn during a chain of calls', async () => {
     // The thread opens the gate when it runs out of calls, so each reply arrives while the previous callback runs.
     faults = `const { wait } = Atomics;
@@ -219,6 +232,21 @@ describe('a failure on the thread', () => {
     expect(await errorCode(write(file))).toBe('io');
     await write(file);
     expect(await read(file)).toEqual(BYTES);
+  });
+
+  it('of zlib lets its stream close, which would otherwise keep its buffer', async () => {
+    faults = `const { prototype } = require('node:zlib').Gunzip;
+      const { emit } = prototype;
+      prototype.emit = function (name, ...args) {
+        if (name === 'close') Atomics.add(gate, 0, 1);
+        return emit.call(this, name, ...args);
+      }`;
+    const claim = new ThreadClaim(null, true);
+    const gunzip = () => new Promise((resolve) => claim.call('zlib', ['gunzip', BYTES, {}], resolve));
+    for (const error of await Promise.all([gunzip(), gunzip(), gunzip()]))
+      expect(error).toMatchObject({ code: 'Z_DATA_ERROR' });
+    await createFile();
+    expect(gate[0]).toBe(3);
   });
 
   it('fails the pending and all later calls if the thread dies, until the files are closed', async () => {

@@ -1,3 +1,4 @@
+import { AsyncResource } from 'node:async_hooks';
 import * as fs from 'node:fs';
 import { devNull } from 'node:os';
 import type { Worker } from 'node:worker_threads';
@@ -13,6 +14,8 @@ import {
 const START_SAMPLE_MS = 1_000;
 /** Samples are counted instead of time, so that a pause of the process does not look like a failed start. */
 const MAX_START_SAMPLES = 10;
+/** A thread keeps the async context in which it starts, so it must not start in that of a request. */
+const MODULE_SCOPE = new AsyncResource('SmaltiDiskThread');
 
 /** A descriptor that the thread has opened, and the identity of its file. */
 interface Probe {
@@ -43,7 +46,7 @@ export class DiskThread {
 
   constructor() {
     try {
-      this.#start();
+      MODULE_SCOPE.runInAsyncScope(() => this.#start());
     } catch (error) {
       this.#failStart(error as Error);
     }
@@ -62,7 +65,7 @@ export class DiskThread {
   call<Name extends CallName>(name: Name, args: CallArguments<Name>, done: Done<CallResult<Name>>): void {
     if (this.#state === 'started') this.#post(name, args, done);
     else if (this.#state === 'unavailable') callInPool(name, args, done);
-    else this.#callsBeforeStart.push(() => this.call(name, args, done));
+    else this.#callsBeforeStart.push(inCurrentContext(() => this.call(name, args, done)));
   }
 
   /** Writes all bytes and syncs in one round trip. The thread must have started. An error of the sync has the `syscall` `fdatasync`. */
@@ -150,7 +153,7 @@ export class DiskThread {
     Atomics.add(this.#memory.signals, CALL_COUNT, 1);
     Atomics.notify(this.#memory.signals, CALL_COUNT);
     if (this.#pendingCalls.size === 0) this.#worker?.ref();
-    this.#pendingCalls.set(this.#nextId++, done);
+    this.#pendingCalls.set(this.#nextId++, inCurrentContext(done));
   }
 
   #onReply(reply: Reply): void {
@@ -201,6 +204,12 @@ export class DiskThread {
     for (const done of this.#pendingCalls.values()) setImmediate(() => done(error, undefined as never));
     this.#pendingCalls.clear();
   }
+}
+
+/** Binds a callback to its caller's async context, as the pool does. `AsyncResource.bind` is too slow for every write. */
+function inCurrentContext<Args extends unknown[]>(run: (...args: Args) => void): (...args: Args) => void {
+  const scope = new AsyncResource('SmaltiDiskCall');
+  return (...args) => scope.runInAsyncScope(run, undefined, ...args);
 }
 
 function isBytes(value: unknown): value is Uint8Array<ArrayBuffer> {

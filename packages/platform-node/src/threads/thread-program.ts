@@ -90,22 +90,29 @@ function answer(id, name, args) {
   try {
     value = (calls[name] ?? fs[name + 'Sync'])(...args);
   } catch ({ message, code, errno, syscall }) {
-    return parentPort.postMessage([id, { message, code, errno, syscall }]);
+    parentPort.postMessage([id, { message, code, errno, syscall }]);
+    return false;
   }
   if (value === undefined) parentPort.postMessage(id);
   else parentPort.postMessage([id, null, value], ArrayBuffer.isView(value) ? [value.buffer] : []);
+  return true;
 }
 
-for (;;) {
-  const callCount = Atomics.load(signals, ${CALL_COUNT});
-  if (Atomics.exchange(signals, ${IS_SLOT_FILLED}, 0) === 1)
-    answer(slotHeader[0], 'writeAndSync', [slotHeader[1], slotBytes, slotHeader[3], slotHeader[2]]);
-  const received = receiveMessageOnPort(parentPort);
-  if (received === undefined) Atomics.wait(signals, ${CALL_COUNT}, callCount);
-  else {
-    const [id, name, args] = received.message;
-    answer(id, name, args);
-    args.filter(ArrayBuffer.isView).forEach(free);
+function serve() {
+  for (;;) {
+    const callCount = Atomics.load(signals, ${CALL_COUNT});
+    if (Atomics.exchange(signals, ${IS_SLOT_FILLED}, 0) === 1)
+      answer(slotHeader[0], 'writeAndSync', [slotHeader[1], slotBytes, slotHeader[3], slotHeader[2]]);
+    const received = receiveMessageOnPort(parentPort);
+    if (received === undefined) Atomics.wait(signals, ${CALL_COUNT}, callCount);
+    else {
+      const [id, name, args] = received.message;
+      const hasSucceeded = answer(id, name, args);
+      args.filter(ArrayBuffer.isView).forEach(free);
+      // A failed zlib stream keeps its buffer until the next tick.
+      if (name === 'zlib' && !hasSucceeded) return process.nextTick(serve);
+    }
   }
 }
+serve();
 `;
