@@ -38,9 +38,9 @@ export function observedSnapshots(
     collectNow: () => store.collectNow?.(),
     get: (name, done) => store.get(name, done),
     ...(store.getNow === undefined ? {} : { getNow: store.getNow.bind(store) }),
-    put: (chunks, done) => {
+    put: (chunks, done, onProgress) => {
       for (const [name, bytes] of chunks) oracle.checkpoints.recordChunk(name, bytes);
-      store.put(chunks, done);
+      store.put(chunks, done, onProgress);
     },
     commit: (manifest, done, onProgress) => {
       // If the store does not already have a checkpoint at this index, an agreed checkpoint came from a peer, so this commit is an

@@ -246,21 +246,25 @@ export class PagedProcess implements PagedHooks {
       collectNow: () => store.collectNow?.(),
       get: (name, done) => store.get(name, done),
       getNow: (name) => this.#readChunkNow(store, name),
-      put: (chunks, done) => {
+      put: (chunks, done, onProgress) => {
         const point = this.#crashPointOfPut();
         this.#pendingPuts += 1;
-        store.put(chunks, (error) => {
-          this.#pendingPuts -= 1;
-          if (point !== null) this.#reachCrashPoint(point);
-          if (!this.#isAlive()) return;
-          if (point === null || this.#world.isHealed || this.#slowPutsLeft-- <= 0) done(error);
-          else
-            this.#world.sim.schedule(
-              SLOW_PUT_MS,
-              'a slow put ends',
-              () => void (this.#isAlive() && done(error)),
-            );
-        });
+        store.put(
+          chunks,
+          (error) => {
+            this.#pendingPuts -= 1;
+            if (point !== null) this.#reachCrashPoint(point);
+            if (!this.#isAlive()) return;
+            if (point === null || this.#world.isHealed || this.#slowPutsLeft-- <= 0) done(error);
+            else
+              this.#world.sim.schedule(
+                SLOW_PUT_MS,
+                'a slow put ends',
+                () => void (this.#isAlive() && done(error)),
+              );
+          },
+          onProgress,
+        );
       },
       commit: (manifest, done, onProgress) => store.commit(manifest, done, onProgress),
       drop: (anchor, done) => store.drop(anchor, done),
