@@ -310,7 +310,7 @@ export function quarantinedError(
   if (damage === null) return divergedError(at, outcome, id);
   const text =
     `this node has no state, and serves no requests until the checkpoint at ${showCursor(at)} or a newer one ` +
-    `is installed: try another node (${damage.message})`;
+    `is installed: try another node, if the group has one (${damage.message})`;
   return commandError('OFFLINE', text, outcome, outcome === 'unknown' ? id : null, damage);
 }
 
