@@ -1,5 +1,5 @@
 /** These exports exist for Smalti's own packages, and may change in any release. */
-export { hasProtocol1Peer, readBriefStatus } from './group/group.ts';
+export { mayHaveProtocol1Member, readBriefStatus } from './group/group.ts';
 export {
   checkFactory,
   closeRefused,

@@ -110,6 +110,7 @@ export function createKeyspaceClient(
     ended: calls.ended,
     cluster: () => (cluster ??= group.status().cluster),
     machineVersion: () => gateway.version,
+    isActivating: () => gateway.isActivating,
     applied: () => group.status().applied.index,
     reaches: (at, options) => group.when.reaches('applied', at, options),
   };

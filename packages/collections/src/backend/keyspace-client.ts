@@ -59,6 +59,8 @@ export interface KeyspaceClient {
   cluster?(): string | null;
   /** Optional. Returns the active state machine version; 0 if it is unknown. */
   machineVersion?(): number;
+  /** Optional. Returns true while a new group is about to leave version 1, and false if a member may be too old for that. */
+  isActivating?(): boolean;
   /** Resolves when this process has applied the log entry at that index. */
   reaches(at: number, options?: CallOptions): Promise<unknown>;
 }

@@ -156,10 +156,8 @@ export class CallQueue<Command, Query, Result> {
       return true;
     }
     const mayAwaitVersion =
-      now <
-        call.calledAt +
-          Math.min(DEFAULT_CALL_TIMEOUT_MS, call.options.timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS) ||
-      gateway.isActivating;
+      now < call.calledAt + (call.options.timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS) &&
+      (now < call.calledAt + DEFAULT_CALL_TIMEOUT_MS || gateway.isActivating);
     const verdict = this.#window.admit({
       command: request.command as Command,
       bytes,
@@ -169,7 +167,7 @@ export class CallQueue<Command, Query, Result> {
     if (verdict === null) return false;
     if (verdict.refused !== null) {
       this.#progressAt = now;
-      call.reject(gateway.errorOf(verdict));
+      call.reject(gateway.errorOf(verdict, 'TIMEOUT'));
       return true;
     }
     const done = (error: SmaltiError | null, executed: Executed<Result> | null): void => {
@@ -229,10 +227,7 @@ export class CallQueue<Command, Query, Result> {
     if (verdict?.refused === 'version') {
       // The calls behind this one were delayed by this call and not by the group, so restart their no-progress timeout.
       this.#progressAt = now;
-      this.#fail(
-        call,
-        gateway.isActivating ? gateway.activationError('TIMEOUT', verdict) : gateway.errorOf(verdict),
-      );
+      this.#fail(call, gateway.errorOf(verdict, 'TIMEOUT'));
       return;
     }
     const text = `timed out after ${Math.round(now - call.calledAt)} ms waiting behind earlier calls; the call was not sent${this.#deps.timeoutHint?.() ?? ''}`;

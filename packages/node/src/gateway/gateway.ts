@@ -14,7 +14,7 @@ import {
 } from '@smalti/keyspace';
 import { nodeRandom } from '@smalti/platform-node';
 import { GroupError, timingScale } from '@smalti/raft';
-import { hasProtocol1Peer } from '@smalti/raft/internal';
+import { mayHaveProtocol1Member } from '@smalti/raft/internal';
 import { isKeyspace } from '../machine/node-machine.ts';
 import { memoryAdvice, memoryTrouble, UNSHARED_FRACTION } from '../service/kv-memory.ts';
 import type { NodeService } from '../service/node-service.ts';
@@ -117,7 +117,7 @@ export class Gateway<Command = KvCommand> {
     const oldest = machine.oldestVersion ?? 1;
     if (group == null || this.version > oldest || (machine.version ?? 1) === oldest) return false;
     // Every release after 0.1.0 supports a later version of the keyspace.
-    if (isKeyspace(machine)) return !hasProtocol1Peer(group);
+    if (isKeyspace(machine)) return !mayHaveProtocol1Member(group);
     // The log of a new group has its genesis entry, and at most one empty entry for each term.
     const { applied, term, log, leader } = group.status();
     return applied.index <= term + 1 && (leader === null || applied.term < term || applied.index < log.last);
@@ -331,9 +331,10 @@ export class Gateway<Command = KvCommand> {
     return new GroupError(code, text, { outcome: 'not-applied', retryable: true });
   }
 
-  /** Counts a refusal, and returns the error for its caller. */
-  errorOf(refusal: Refusal): SmaltiError {
-    if (refusal.refused === 'version' && this.isActivating) return this.activationError('OFFLINE', refusal);
+  /** Counts a refusal, and returns the error for its caller. A caller that has waited for the version passes `TIMEOUT`. */
+  errorOf(refusal: Refusal, activationCode: 'OFFLINE' | 'TIMEOUT' = 'OFFLINE'): SmaltiError {
+    if (refusal.refused === 'version' && this.isActivating)
+      return this.activationError(activationCode, refusal);
     this.count(refusal);
     if (refusal.refused === 'machine')
       return new GroupError(REFUSAL_CODES.machine, refusal.cause.message, {

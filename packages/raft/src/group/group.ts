@@ -49,14 +49,9 @@ export function readBriefStatus(group: { status(): GroupStatus }): BriefStatus {
   return runtime === undefined ? group.status() : collectBriefStatus(runtime);
 }
 
-/** Returns true if a connected peer speaks only group protocol 1, as release 0.1.0 does. It is false for a wrapper around a group. */
-export function hasProtocol1Peer(group: object): boolean {
-  return (
-    runtimeByGroup
-      .get(group)
-      ?.bonds.entries()
-      .some(([, bond]) => bond.protocol === 1) === true
-  );
+/** Returns true unless every member is known to run a release after 0.1.0. It is true for a wrapper around a group. */
+export function mayHaveProtocol1Member(group: object): boolean {
+  return runtimeByGroup.get(group)?.presences.mayHaveProtocol1Member ?? true;
 }
 
 /** The public API of a group. */

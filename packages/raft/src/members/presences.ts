@@ -91,6 +91,14 @@ export class Presences {
     return key !== this.#context.self && (this.#processes.get(key)?.protocol ?? 0) < MIN_EXTENSION_PROTOCOL;
   }
 
+  /** True if a member last spoke group protocol 1, as release 0.1.0 does, or has never been connected to this process. */
+  get mayHaveProtocol1Member(): boolean {
+    const { self, consensus } = this.#context;
+    return membersOf(consensus.configuration)
+      .map(keyOf)
+      .some((key) => key !== self && (this.#processes.get(key)?.protocol ?? 1) === 1);
+  }
+
   bonded(bond: Bond, ephemeral: boolean): void {
     const key = keyOfBond(bond);
     this.#states.delete(key);

@@ -1,5 +1,6 @@
 import { silentLogger } from '@smalti/core';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { gatewayOf } from '@smalti/node/internal';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { RespServer } from '../../src/resp/resp-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient } from '../support/raw-client.ts';
@@ -52,9 +53,9 @@ it('a transaction that watches a hash is executed unless the hash was written si
 
 it('a new cluster asks for a retry, and not for an upgrade, while it activates its machine version', async () => {
   group.machineVersion = { inForce: 1, newest: 3 };
-  Object.assign(service, { onlineMs: 60_000 });
+  Object.assign(service, { onlineMs: 100 });
   expect(await answers('HSET h a 1')).toMatch(/^-LOADING HSET needs version 3 /);
-  group.machineVersion = { inForce: 2, newest: 3 };
+  Object.assign(service, { onlineMs: 5_000 });
   client = new RawClient(port);
   expect(await answers('HSET h a 1')).toMatch(/^-ERR HSET needs version 3 /);
 });
@@ -75,4 +76,11 @@ it('a node that is replaying its log asks for a retry, and does not claim that t
   client = new RawClient(await server.listen('127.0.0.1:0'));
   expect(await answers('HSET h a 1')).toMatch(/^-LOADING [^\r]+\r\n$/);
   expect(group.applied).toBe(0);
+});
+
+it('a new cluster without an old member asks for a retry however long the activation takes', async () => {
+  group.machineVersion = { inForce: 1, newest: 3 };
+  Object.assign(service, { onlineMs: 60_000 });
+  vi.spyOn(gatewayOf(service), 'isActivating', 'get').mockReturnValue(true);
+  expect(await answers('HSET h a 1')).toMatch(/^-LOADING HSET needs version 3 /);
 });

@@ -250,11 +250,11 @@ describe('a transaction over the Redis protocol', () => {
   });
 
   it.each(['MULTI', 'multi'])(
-    '%s closes the connection while its machine version is not active',
+    '%s closes the connection while older nodes could not execute it',
     async (line) => {
       group.machineVersion = { inForce: 1, newest: 2 };
       expect(await answers('SET a 1', 'GETDEL a', 'EXPIREAT a 1', line, 'INCRBY a 100', 'EXEC')).toMatch(
-        /^\+OK\r\n-LOADING GETDEL needs version 2 [^\r]+\r\n-LOADING EXPIREAT needs [^\r]+\r\n-LOADING MULTI needs [^\r]+\r\n$/,
+        /^\+OK\r\n-ERR GETDEL needs version 2 [^\r]+\r\n-ERR EXPIREAT needs [^\r]+\r\n-ERR MULTI needs [^\r]+\r\n$/,
       );
       expect(stored('a')).toBe('1');
       group.machineVersion = { inForce: 2, newest: 2 };

@@ -45,7 +45,8 @@ describe.each(['member', 'client'] as const)('the first call of a %s in a new gr
       expect(await apis[caller].map('rows').get('key')).toBe(1);
     }));
 
-  it.each(Object.entries(CALLS))(
+  // A client checks the version of a stored schedule itself, and cannot tell a late member from an old one.
+  it.each(Object.entries(CALLS).filter(([name]) => caller === 'member' || name !== 'a stored schedule'))(
     'times out, and asks for no upgrade, if a member stays away: %s',
     (_, call) =>
       withLateMember(async (_, apis) => {
@@ -54,18 +55,44 @@ describe.each(['member', 'client'] as const)('the first call of a %s in a new gr
   );
 });
 
-it('a write still asks for an upgrade if a member runs release 0.1.0', () => {
-  const machine = (isUpgraded: boolean) => Object.assign(new KvMachine(), isUpgraded ? {} : { version: 1 });
-  const cluster: Cluster = new WholeCluster({ seed: 1, machine });
-  cluster.upgraded.add('n1').add('n2');
-  cluster.tap.oldProtocolNodes.add('n3');
-  cluster.tap.oldProtocol = 1;
-  return cluster.run(async () => {
-    await cluster.ready();
-    const rows = (cluster.member('n1').api as Smalti).map('rows');
-    await expect(rows.set('key', 1, { timeoutMs: 100 })).rejects.toThrow('upgrade all members');
-  });
-});
+it('writes that wait for a late member time out together', () =>
+  withLateMember(async (cluster, { member }) => {
+    const codes: string[] = [];
+    for (const key of ['a', 'b', 'c'])
+      member
+        .map('rows')
+        .set(key, 1)
+        .catch(({ code }) => codes.push(code));
+    await cluster.sleep(11_000);
+    expect(codes).toEqual(['TIMEOUT', 'TIMEOUT', 'TIMEOUT']);
+  }));
+
+it.each(['runs', 'has stopped', 'stopped before this node started'])(
+  'calls ask for an upgrade if a member of release 0.1.0 %s',
+  (state) => {
+    const machine = (isUpgraded: boolean) => Object.assign(new KvMachine(), isUpgraded ? {} : { version: 1 });
+    const cluster: Cluster = new WholeCluster({ seed: 1, machine });
+    cluster.upgraded.add('n1').add('n2');
+    cluster.tap.oldProtocolNodes.add('n3');
+    cluster.tap.oldProtocol = 1;
+    return cluster.run(async () => {
+      await cluster.ready();
+      if (state !== 'runs') cluster.kill('n3');
+      if (state === 'stopped before this node started') {
+        cluster.kill('n1');
+        await cluster.restart('n1');
+      }
+      await cluster.sleep(10_000);
+      const member = cluster.member('n1').api as Smalti;
+      const refusal = { code: 'REJECTED', message: expect.stringContaining('upgrade all members') };
+      for (const smalti of [member, (await cluster.connect('n1')) as Smalti])
+        for (const call of Object.values(CALLS)) await expect(call(smalti)).rejects.toMatchObject(refusal);
+      const calledAt = cluster.sim.now;
+      await expect(member.batch('import').open()).rejects.toMatchObject(refusal);
+      expect(cluster.sim.now - calledAt).toBeLessThan(1_000);
+    });
+  },
+);
 
 describe("a new group of a program's own machine", () => {
   const rows = defineMachine({

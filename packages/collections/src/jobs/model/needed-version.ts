@@ -23,12 +23,18 @@ export function hasFeature({ client }: StoredKey, feature: Feature): boolean {
 /** A node of an older release can neither decode the newer operations nor compute an interval, so they must not be sent to it. */
 export async function demandFeature(at: StoredKey, feature: Feature, options: CallOptions): Promise<void> {
   const { client } = at;
-  const deadline = client.clock.now() + (options.timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS);
+  // A remote client cannot tell a late member from an old one, so it waits for a limited time, and then asks for an upgrade.
+  const maxWaitMs = client.isActivating === undefined ? DEFAULT_CALL_TIMEOUT_MS : Number.POSITIVE_INFINITY;
+  const deadline = client.clock.now() + Math.min(options.timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS, maxWaitMs);
   // This process may not know the active version yet.
   let { at: index } = await at.nothing(options);
-  // A new group is at version 1 until every member has reported its newest version.
-  while (client.machineVersion?.() === 1)
-    await client.reaches(++index, { ...options, timeoutMs: Math.max(0, deadline - client.clock.now()) });
+  try {
+    // A new group is at version 1 until every member has reported its newest version.
+    while (client.isActivating?.() ?? client.machineVersion?.() === 1)
+      await client.reaches(++index, { ...options, timeoutMs: Math.max(0, deadline - client.clock.now()) });
+  } catch (error) {
+    if (!(error instanceof SmaltiError && error.code === 'TIMEOUT') || client.isActivating?.()) throw error;
+  }
   checkFeature(at, feature);
 }
 

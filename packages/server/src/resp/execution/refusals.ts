@@ -5,6 +5,9 @@ import { LOADING_ERROR } from './writes.ts';
 /** The reply to a client that has not authenticated. */
 export const NO_AUTH = failure('NOAUTH Authentication required.');
 
+/** The time that a cluster gets to leave machine version 1 if a member may be too old, before a refusal asks for an upgrade. */
+const VERSION_ACTIVATION_MS = 5_000;
+
 /**
  * Returns an error reply if the arity is wrong, the client has not authenticated, or the active state machine version is too old;
  * otherwise null.
@@ -28,7 +31,9 @@ export function refuseVersion(
   // A node that is still replaying its log reports an old version, so only an online node may blame the group.
   if (connection.handle === null || !connection.service.online) return LOADING_ERROR;
   // A new cluster is online at version 1 until every member has reported its newest version.
-  if (connection.server.gateway.isActivating)
+  const { machineVersion, gateway } = connection.server;
+  const { onlineMs = VERSION_ACTIVATION_MS } = connection.service;
+  if (gateway.isActivating || (machineVersion === 1 && onlineMs < VERSION_ACTIVATION_MS))
     return failure(
       `LOADING ${what} needs version ${since} of the state machine, which is not active yet; try again in a moment, or see machineVersion in /status`,
     );
