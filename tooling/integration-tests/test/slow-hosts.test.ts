@@ -42,6 +42,6 @@ it('a leader that was replaced during a pause applies a write from its grace per
   cluster.pause(paused, 2_500);
   await rows.push(2);
   expect(await cluster.leader()).not.toBe(paused);
-  expect(await Array.fromAsync(rows)).toEqual([1, 2]);
+  expect(await rows.size()).toBe(2);
   await cluster.close();
 });

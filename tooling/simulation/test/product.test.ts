@@ -21,7 +21,7 @@ const PINNED_SEEDS = [
 const CHOSEN_SEEDS = [35330, 38349, 71420, 27863, 278724, 214992, 315428, 15172, 54069, 14630, 13693, 69291];
 const DEFAULT_SEEDS = [...PINNED_SEEDS, ...CHOSEN_SEEDS];
 /** Together, these seeds reach every situation of the service's workload. */
-const SERVICE_SEEDS = ['service-333', 'paged-service-29'];
+const SERVICE_SEEDS = ['service-333', 'paged-service-29', 'paged-service-3'];
 /** A thorough run adds these seeds, each for a situation that few fresh seeds reach. */
 const RARE_SERVICE_SEEDS = {
   'paged-service-19': 'service outcome out-of-memory',

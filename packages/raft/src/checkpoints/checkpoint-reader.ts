@@ -29,7 +29,7 @@ import { type GenesisEntry, openGenesisEntry } from '../bootstrap/bootstrap.ts';
 import { decodeEntryConfiguration } from '../engine/log/log.ts';
 
 /** The milliseconds of reading after which the reader yields to the event loop. */
-const SLICE_LIMITS = { ms: 5, most: Number.POSITIVE_INFINITY };
+const SLICE_MS = 5;
 
 /** The dependencies of a checkpoint reader. */
 export interface CheckpointReaderDeps {
@@ -55,7 +55,10 @@ export class CheckpointReader {
     this.#deps = deps;
     this.#anchor = anchor;
     this.#isCancelled = over;
-    this.#timeSlice = new TimeSlice(deps.clock, deps.scheduler, SLICE_LIMITS);
+    this.#timeSlice = new TimeSlice(deps.clock, deps.scheduler, {
+      ms: SLICE_MS,
+      most: Number.POSITIVE_INFINITY,
+    });
   }
 
   get title(): string {

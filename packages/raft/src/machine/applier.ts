@@ -53,7 +53,7 @@ import type { SkipAt, SkipsInLog } from './skips-in-log.ts';
 import type { Watches } from './watches.ts';
 
 /** The time limit for applying per event loop turn, in milliseconds, and the maximum bytes of entries read at once. */
-const SLICE_LIMITS = { ms: 8, most: Number.POSITIVE_INFINITY };
+const SLICE_MS = 8;
 const READ_BYTES = 1024 * 1024;
 /**
  * After this many milliseconds, the rest of a batch of expensive entries is left for a later event loop turn, so that heartbeats are not
@@ -240,7 +240,10 @@ export class Applier {
   }
 
   #applySlice(): void {
-    const timeSlice = new TimeSlice(this.#clock, this.#deps.platform.scheduler, SLICE_LIMITS);
+    const timeSlice = new TimeSlice(this.#clock, this.#deps.platform.scheduler, {
+      ms: SLICE_MS,
+      most: Number.POSITIVE_INFINITY,
+    });
     if (!this.#skipsInLog.isSearchComplete) return;
     while (!this.#stopped && !this.#paused && this.#lastApplied.index < this.#targetIndex) {
       if (this.#deps.mayApply?.() === false) return;

@@ -197,7 +197,12 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/entry-window:MAX_UNPACKED_BYTES',
     'raft/entry-window:MIN_SLAB_BYTES',
   ],
+  'delays a report, and shows only in faults that outlast a run': [
+    'raft/commit-watch',
+    'raft/compaction-watch',
+  ],
   'bounds retained memory, and does not affect behaviour': [
+    'raft/checkpoint-job:MAX_BATCH_BYTES',
     'core/chunk-memory',
     'core/reused-writer',
     'raft/commands:ENVELOPE_BUFFER_BYTES',
