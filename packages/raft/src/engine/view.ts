@@ -44,8 +44,8 @@ export interface EngineView {
   matchOf(key: MemberKey): Index | null;
   /** Leader only: returns a follower's replication state, or null if it is not tracked. */
   peerOf(key: MemberKey): PeerView | null;
-  /** Returns true if a committed configuration includes the member, or once did. */
-  wasEverMember(key: MemberKey): boolean;
+  /** Returns true if a configuration up to `lastIndex`, by default the commit index, includes the member. */
+  wasEverMember(key: MemberKey, lastIndex?: Index): boolean;
   /** Returns the ids of the members of all committed configurations that the log still has. */
   allTimeMemberIds(): readonly PeerId[];
   /** Follower only: when the leader was last heard, on the engine's monotonic clock; or null. */
@@ -120,7 +120,7 @@ export function createEngineView(core: Core): EngineView {
         stalled: core.stalled.has(key),
       };
     },
-    wasEverMember: (key) => core.log.wasEverMember(key, core.commit),
+    wasEverMember: (key, lastIndex = core.commit) => core.log.wasEverMember(key, lastIndex),
     allTimeMemberIds: () => core.log.allTimeMemberIds(core.commit),
     leaderContactAt: core.leader === null || core.role === 'leader' ? null : core.leaderContactAt,
   };

@@ -164,7 +164,9 @@ export class Joiner {
     const { view } = this.#context.consensus;
     // This node's log has caught up in the meantime.
     if (view === null || this.#addressToRequest(view) === null) return true;
-    if (reason === 'removed' || this.#memberAsOf > 0) {
+    // An addition in this node's log may have been committed and undone in entries that the leader has compacted.
+    const mayHaveBeenMember = this.#memberAsOf > 0 || view.wasEverMember(this.#context.self, asOf);
+    if (reason === 'removed' || mayHaveBeenMember) {
       if (asOf > this.#memberAsOf) this.#hooks.removed(asOf);
       return true;
     }

@@ -87,7 +87,11 @@ class World {
   lists(address: string, index: number): void {
     const learners = [{ ...member('d'), address }];
     const configured = { ...configuration(['a', 'b']), learners };
-    Object.assign(this.#view, { configuration: configured, configurationIndex: index });
+    Object.assign(this.#view, {
+      configuration: configured,
+      configurationIndex: index,
+      wasEverMember: (_: MemberKey, lastIndex = 1) => index <= lastIndex,
+    });
     this.#joiner.changed();
   }
 
@@ -126,6 +130,18 @@ describe('a node that wants to be added', () => {
   it('does not end on a refusal from a leader that does not yet know of its addition', async () => {
     const world = await new World([30, { reason: 'not-a-member', asOf: 20 }]).run(10 * EVERY_MS);
     expect(world).toMatchObject({ requestedAsOf: [0, 0, 0], removed: [] });
+  });
+
+  it('H53: ends if its log has an addition that a later configuration may have undone, as after a restart', async () => {
+    const world = new World([{ reason: 'not-a-member', asOf: 40 }]);
+    world.lists('d:1', 30);
+    expect(await world.run(10 * EVERY_MS)).toMatchObject({ requestedAsOf: [0], removed: [40] });
+  });
+
+  it('asks again if its log has an addition that was lost, and the members have not changed since', async () => {
+    const world = new World([{ reason: 'not-a-member', asOf: 20 }]);
+    world.lists('d:1', 30);
+    expect(await world.run(10 * EVERY_MS)).toMatchObject({ requestedAsOf: [0, 20], removed: [] });
   });
 
   it('replaces its lost incarnation, unless the group has removed that', async () => {

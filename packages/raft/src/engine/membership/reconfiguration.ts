@@ -204,9 +204,15 @@ function sendRemoval(core: Core, to: MemberKey): void {
   send(core, to, { type: 'removed', term: core.term, at: core.log.configurationIndex });
 }
 
-/** Handles a removal notice. Only a former member accepts the notice; a node that was never a member keeps waiting to be added. */
+/**
+ * Handles a removal notice. A node accepts it only if its own addition was committed. Any other node is asking to be added, and could be
+ * added after it has stopped, so it relies on the leader's reply to that request instead.
+ */
 export function handleRemoved(core: Core, { term, at }: Removed): void {
-  if (!removalOverridesLog({ at, term }, core.log) || !core.log.wasEverMember(core.options.self, at)) return;
+  const { log, options } = core;
+  // A restart can lower the commit index, but a leader appends a configuration only after the previous one is committed.
+  const committed = Math.min(at, Math.max(core.commit, log.configurationIndex - 1)) as Index;
+  if (!removalOverridesLog({ at, term }, log) || !log.wasEverMember(options.self, committed)) return;
   const known = isRemoved(core);
   core.removed = { at: Math.max(at, core.removed?.at ?? 0) as Index, term };
   if (known) return;
