@@ -1,8 +1,8 @@
 import { createHash, createHmac } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import type { DiskFile } from '@smalti/core';
-import { describe, expect, it } from 'vitest';
-import { type SimNode, SimRandom, Simulation, simHasher } from '../src/index.ts';
+import { describe, expect, it, vi } from 'vitest';
+import { type SimNode, SimRandom, Simulation } from '../src/index.ts';
 
 /** Runs a simulation that uses most features, and returns its digest and event count. */
 function runBusySimulation(seed: number): { digest: string; events: number } {
@@ -217,7 +217,12 @@ describe('SimRandom', () => {
 });
 
 describe('simHasher', () => {
-  it('gives what zlib and node:crypto give', () => {
+  it.each(['with', 'without'])('gives what zlib and node:crypto give, %s native modules', async (mode) => {
+    const getModule = vi.spyOn(process, 'getBuiltinModule');
+    if (mode === 'without') getModule.mockReturnValue(undefined);
+    vi.resetModules();
+    const { simHasher } = await import('../src/random/sim-hasher.ts');
+    getModule.mockRestore();
     const random = new SimRandom(1);
     for (let length = 0; length < 300; length += 13) {
       const [a, b, key] = [random.bytes(length), random.bytes(40), random.bytes(length % 90)];

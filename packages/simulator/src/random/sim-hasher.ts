@@ -3,19 +3,36 @@ import { sha256 } from '@noble/hashes/sha2.js';
 import type { Hasher } from '@smalti/core';
 
 const CRC_TABLE = createCrcTable();
+/** Up to this length, computing a CRC in JavaScript is faster than a native call. */
+const MAX_JS_CRC_BYTES = 48;
 
-/** A stateless `Hasher` in plain JavaScript. It gives the same results as any other correct implementation. */
+interface NativeModules {
+  crypto: { createHash(name: string): { update(bytes: Uint8Array): unknown; digest(): Uint8Array } };
+  zlib: { crc32?(bytes: Uint8Array, seed: number): number };
+}
+
+// The modules are not imported, so that the simulator still loads in a runtime without them.
+const { process: host } = globalThis as {
+  process?: {
+    getBuiltinModule?<Name extends keyof NativeModules>(name: Name): NativeModules[Name] | undefined;
+  };
+};
+const nativeCrypto = host?.getBuiltinModule?.('crypto');
+const nativeCrc32 = host?.getBuiltinModule?.('zlib')?.crc32;
+
+/** This stateless `Hasher` uses the runtime's native hashes if it has them, and plain JavaScript otherwise. The results are the same. */
 export const simHasher: Hasher = Object.freeze({
   crc32(bytes: Uint8Array, seed = 0): number {
+    if (nativeCrc32 && bytes.length > MAX_JS_CRC_BYTES) return nativeCrc32(bytes, seed >>> 0);
     let crc = ~seed;
     for (const byte of bytes) crc = (CRC_TABLE[(crc ^ byte) & 0xff] as number) ^ (crc >>> 8);
     return ~crc >>> 0;
   },
 
   sha256(...parts: readonly Uint8Array[]): Uint8Array {
-    const hash = sha256.create();
+    const hash = nativeCrypto?.createHash('sha256') ?? sha256.create();
     for (const part of parts) hash.update(part);
-    return hash.digest();
+    return new Uint8Array(hash.digest());
   },
 
   hmacSha256(key: Uint8Array, ...parts: readonly Uint8Array[]): Uint8Array {
