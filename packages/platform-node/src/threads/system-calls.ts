@@ -1,7 +1,7 @@
 import * as fs from 'node:fs';
 import zlib from 'node:zlib';
 
-/** What `stat` and `lstat` report about a file. */
+/** `stat` and `lstat` return these facts about a file. */
 export interface FileFacts {
   readonly ino: bigint;
   readonly size: bigint;

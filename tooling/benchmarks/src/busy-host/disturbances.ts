@@ -4,7 +4,7 @@ import { openSync, read, writeSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
-/** What an application does to its process. An empty object leaves the process quiet. */
+/** An application puts this load on its process. An empty object leaves the process quiet. */
 export interface Disturbance {
   /** The time for which each new job waits in Node's thread pool. */
   readonly poolWaitMs?: number;

@@ -1,4 +1,4 @@
-/** What a busy application costs the member in its process: see "A busy host" in docs/reference/benchmarks.md. */
+/** These rows measure a member beside a busy application: see "A busy host" in docs/reference/benchmarks.md. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { ApplicationGroup, type GroupSettings } from '../busy-host/application-group.ts';
 import type { Disturbance } from '../busy-host/disturbances.ts';

@@ -17,7 +17,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /after the leader has a hung disk/,
       marks: { 'tolerated-write': 'Infinity' },
     },
-    'steps-down-for-nobody': {
+    'needless-disk-step-down': {
       what: 'A leader steps down for its disk although the other disks are as slow',
       symptom: /no writes are served|no node could do better/,
       marks: { 'tolerated-write': 'options.diskStallMs' },
