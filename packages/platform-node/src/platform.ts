@@ -84,7 +84,7 @@ export function nodePlatform(options: NodePlatformOptions = {}): NodePlatform {
     logger: toLogger(options.logger),
     meter: meter === silentMeter ? meter : safeMeter(meter),
     compressor: nodeCompressor,
-    watchdog: vmWatchdog(),
+    watchdog: vmWatchdog,
     heap: processHeap,
     openDisk,
   };

@@ -3,25 +3,24 @@ import { createContext, Script } from 'node:vm';
 
 type OnPromise = (promise: Promise<unknown>) => void;
 
-/** Returns a watchdog on real time. Node.js starts a thread for each use, and cannot interrupt a native call. */
-export function vmWatchdog(): (ms: number, work: () => void, onPromise?: OnPromise) => boolean {
-  const script = new Script('work()');
-  let context: { work?: (() => void) | null } | undefined;
-  return (ms, work, onPromise) => {
-    context ??= createContext({});
-    context.work = work;
-    const unguard = onPromise && guardProcess(onPromise);
-    try {
-      script.runInContext(context, { timeout: Math.ceil(ms), displayErrors: false });
-      return true;
-    } catch (error) {
-      if ((error as { code?: unknown } | null)?.code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') return false;
-      throw error;
-    } finally {
-      context.work = null;
-      unguard?.();
-    }
-  };
+const script = new Script('work()');
+let context: { work?: (() => void) | null } | undefined;
+
+/** The watchdog of this process, on real time. Node.js starts a thread for each use, and cannot interrupt a native call. */
+export function vmWatchdog(ms: number, work: () => void, onPromise?: OnPromise): boolean {
+  context ??= createContext({});
+  context.work = work;
+  const unguard = onPromise && guardProcess(onPromise);
+  try {
+    script.runInContext(context, { timeout: Math.ceil(ms), displayErrors: false });
+    return true;
+  } catch (error) {
+    if ((error as { code?: unknown } | null)?.code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') return false;
+    throw error;
+  } finally {
+    context.work = null;
+    unguard?.();
+  }
 }
 
 /** Makes `process.exit` throw, and reports each new promise, until the returned function is called. */

@@ -1,19 +1,11 @@
 import { compareBytes } from '@smalti/core';
 import { type ServiceHost, ServiceReason } from '@smalti/core/internal';
-import type { CallKind } from '../call-input.ts';
 import type { HandlerScope } from '../machine-map.ts';
 import type { ServiceCall } from './codecs.ts';
 import { type Failure, FaultLog, toFailure } from './failures.ts';
+import { type RunKind, ServiceSlice, type SliceOptions, START_WINDOW } from './service-slice.ts';
 
-// These five durations are multiples of the time limit of one handler. A block of twice that limit would move the leadership.
-/** No call starts after this part of a time slice. */
-const START_WINDOW = 0.1;
-/** A read of a map ends the run after this time, even if the disk has used it. */
-const WALL_BUDGET = 1.1;
-const WALL_BUDGET_AFTER_DISK = 1.6;
-/** The watchdog waits this much longer, so that it rarely terminates a read of the disk. */
-const WATCHDOG_GRACE = 0.2;
-/** Handlers that block one turn of the event loop for this long cause a pause. A shorter block never makes a leader count as slow. */
+/** Handlers that block one turn of the event loop for this part of the time limit cause a pause. A shorter block never makes a leader count as slow. */
 const LONG_BLOCK = 0.32;
 
 /** After a long block, no handler starts for this multiple of the blocked time, so that most heartbeats are punctual. */
@@ -24,14 +16,9 @@ const MAX_OVERRUNS = 2;
 const MAX_DISK_OVERRUNS = 3;
 const SUSPECT_MS = 10_000;
 const MAX_SUSPECTS = 32;
-/** Each watched promise costs memory, and time after the watchdog has ended. An endless loop can create millions. */
-const MAX_WATCHED_PROMISES_PER_CALL = 50_000;
-
-type RunKind = CallKind | 'action';
 
 /** Supplies the calls of one time slice. The watchdog may terminate each method at any point, so none may change shared state. */
-export interface Batch<Outcome> {
-  readonly kind: RunKind;
+export interface Batch<Outcome> extends SliceOptions {
   /** Returns null to end the time slice. */
   callAt(index: number): ServiceCall | null;
   /** @param beforeRead throws once the call is out of time. */
@@ -85,18 +72,18 @@ export class LimitedRuns {
     const { clock, pagedReads } = this.host;
     this.#suspects = this.#suspects.filter(({ until }) => until > clock.now()).slice(-MAX_SUSPECTS);
     const needsDisk = this.#suspects.some((each) => each.diskOverruns > 0 && each.overruns < MAX_OVERRUNS);
-    const slice = new TimeSlice(this.host, needsDisk ? WALL_BUDGET_AFTER_DISK : WALL_BUDGET);
+    const slice = new ServiceSlice(this.host, batch, needsDisk);
     const outcomes: Outcome[] = [];
     const failures: [name: string, failure: Failure][] = [];
     const fail = (call: ServiceCall, failure: Failure): Outcome => {
       failures.push([call.name, failure]);
       return batch.fail(call, failure);
     };
-    const isFinished = slice.watch(batch.kind, () => this.#runCalls(batch, slice, outcomes, fail));
-    this.#catchRejections(batch.kind, slice, failures);
+    const isFinished = slice.watch(() => this.#runCalls(batch, slice, outcomes, fail));
+    slice.catchRejections(this.faults, failures);
     // A termination or a stack overflow may have interrupted an update of the cache.
     if (!isFinished || failures.some(([, failure]) => isStackOverflow(failure))) pagedReads?.clearCache();
-    this.#countBlock(batch.kind, Math.min(slice.elapsedMs, slice.hardLimitMs));
+    this.#countBlock(batch.kind, slice.blockedMs);
     if (!isFinished || slice.hasOverrun) {
       const call = slice.current?.index === outcomes.length ? slice.current.call : null;
       if (call !== null && this.#countOverrun(batch.kind, call, slice.isDiskBound))
@@ -109,25 +96,16 @@ export class LimitedRuns {
   }
 
   /** Runs one call in a time slice of its own. It fails at its first overrun. */
-  runOnce<Result>(kind: RunKind, call: ServiceCall, run: () => Result): Result | Failure {
+  runOnce<Result>(kind: RunKind, call: ServiceCall, run: () => Result, minHardLimitMs = 0): Result | Failure {
     const callAt = (index: number) => (index === 0 ? call : null);
-    const [outcome] = this.run<Result | Failure>({ kind, callAt, run, fail: (_call, failure) => failure });
+    const [outcome] = this.run<Result | Failure>({
+      kind,
+      minHardLimitMs,
+      callAt,
+      run,
+      fail: (_, failure) => failure,
+    });
     return outcome ?? this.#timeoutOf(kind, call);
-  }
-
-  /** An unhandled rejection would end the process. It comes too late to fail its call, so each handler's first one is logged. */
-  #catchRejections(kind: RunKind, { promises }: TimeSlice, failures: readonly [string, Failure][]): void {
-    for (const [name, created] of promises) {
-      let isLogged = failures.some(([each, { schemaPromise }]) => each === name && schemaPromise);
-      const report = (thrown: unknown): void => {
-        if (isLogged) return;
-        isLogged = true;
-        const failure = toFailure(`asynchronous code that the ${kind} ${name} started`, thrown);
-        const message = `${failure.message}. Do asynchronous work in an action`;
-        this.faults.report(name, { frames: '', ...failure, message });
-      };
-      for (const promise of created) catchRejection(promise, report);
-    }
   }
 
   /** The time slices of one turn add up, as when many actions start together. */
@@ -153,7 +131,7 @@ export class LimitedRuns {
 
   #runCalls<Outcome>(
     batch: Batch<Outcome>,
-    slice: TimeSlice,
+    slice: ServiceSlice,
     outcomes: Outcome[],
     fail: Batch<Outcome>['fail'],
   ): void {
@@ -221,95 +199,6 @@ export class LimitedRuns {
     // With a long time limit, the pause alone would outlast the record.
     suspect.until = this.host.clock.now() + this.pauseMs(kind) + SUSPECT_MS;
     return suspect.overruns >= MAX_OVERRUNS;
-  }
-}
-
-/** Measures one use of the watchdog, and the call that is running in it. */
-class TimeSlice {
-  /** Stays true even if the handler catches the exception of {@link beforeRead}. */
-  hasOverrun = false;
-  current: { readonly call: ServiceCall; readonly index: number } | null = null;
-  /** The promises that the calls have created, by the name of their handler. */
-  readonly promises = new Map<string, Promise<unknown>[]>();
-  readonly hardLimitMs: number;
-  readonly #host: ServiceHost;
-  readonly #budgetMs: number;
-  readonly #startedAt: number;
-  #callStartedAt = 0;
-  #readMsBeforeCall = 0;
-  #callPromiseCount = 0;
-
-  constructor(host: ServiceHost, budget: number) {
-    this.#host = host;
-    this.#budgetMs = budget * host.maxMs;
-    this.hardLimitMs = this.#budgetMs + WATCHDOG_GRACE * host.maxMs;
-    this.#startedAt = host.clock.now();
-  }
-
-  get elapsedMs(): number {
-    return this.#host.clock.now() - this.#startedAt;
-  }
-
-  /** True if the current call would be within its limit without its reads of the disk. */
-  get isDiskBound(): boolean {
-    return this.#diskMs > 0 && !this.#exceedsLimit(this.#host.clock.now());
-  }
-
-  /** Returns false if the watchdog has terminated the work. */
-  watch(kind: RunKind, work: () => void): boolean {
-    const { watchdog, pagedReads } = this.#host;
-    let isFinished = true;
-    const watched = (): void => {
-      if (watchdog === undefined) work();
-      else isFinished = watchdog(this.hardLimitMs, work, kind === 'action' ? undefined : this.#addPromise);
-    };
-    // Inside the watchdog, a termination would skip the cleanup of `speculate`.
-    if (pagedReads === null) watched();
-    else pagedReads.speculate(watched);
-    return isFinished;
-  }
-
-  readonly #addPromise = (promise: Promise<unknown>): void => {
-    if (++this.#callPromiseCount > MAX_WATCHED_PROMISES_PER_CALL) return;
-    const name = this.current?.call.name ?? '';
-    const created = this.promises.get(name);
-    if (created === undefined) this.promises.set(name, [promise]);
-    else created.push(promise);
-  };
-
-  /** Returns false if it is too late for another call. */
-  start(call: ServiceCall, index: number): boolean {
-    const { clock, maxMs, pagedReads } = this.#host;
-    const now = clock.now();
-    if (index > 0 && now - this.#startedAt > START_WINDOW * maxMs) return false;
-    this.#callStartedAt = now;
-    this.#callPromiseCount = 0;
-    this.#readMsBeforeCall = pagedReads?.readMs ?? 0;
-    this.current = { call, index };
-    return true;
-  }
-
-  readonly beforeRead = (): void => {
-    const now = this.#host.clock.now();
-    this.hasOverrun ||= now - this.#startedAt > this.#budgetMs || this.#exceedsLimit(now);
-    if (this.hasOverrun) throw new RangeError('the handler has exceeded its time limit');
-  };
-
-  get #diskMs(): number {
-    return (this.#host.pagedReads?.readMs ?? 0) - this.#readMsBeforeCall;
-  }
-
-  #exceedsLimit(now: number): boolean {
-    return now - this.#callStartedAt - this.#diskMs > this.#host.maxMs;
-  }
-}
-
-function catchRejection(promise: Promise<unknown>, report: (thrown: unknown) => void): void {
-  try {
-    // The `then` of a lazy subclass would start its work.
-    void Promise.prototype.then.call(promise, undefined, report);
-  } catch {
-    // The constructor of a subclass may refuse the standard argument.
   }
 }
 

@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import { FRAME_BYTES, MAX_HELLO_BYTES } from '@smalti/client/internal';
 import { type Logger, onAbort } from '@smalti/core';
 import { type Access, type NodeService, processHeap } from '@smalti/node/internal';
-import { nodePlatform } from '@smalti/platform-node';
+import { vmWatchdog } from '@smalti/platform-node/internal';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { processClock } from '../shares/process-clock.ts';
 import { largestOf, type Shares } from '../shares/shares.ts';
@@ -66,7 +66,7 @@ export class ClientEndpoint {
       random,
       maxCommandBytes,
       logger,
-      watchdog: nodePlatform().watchdog,
+      watchdog: vmWatchdog,
     });
     const maxPayload = maxCommandBytes + 2 * FRAME_BYTES;
     this.#server = new WebSocketServer({ noServer: true, clientTracking: false, maxPayload });

@@ -4,6 +4,7 @@ import {
   type DefinedCall,
   diagnosticsOf,
   GuardedQuery,
+  HandlerSlice,
   inputCheckOf,
   type Watchdog,
 } from '@smalti/core/internal';
@@ -131,19 +132,25 @@ export class QueryLimiter {
     const { clock, group } = this.#deps;
     const at = readBriefStatus(group).applied;
     const attempts: Attempt[] = [];
-    const endsAt = clock.now() + ROUND_MS;
-    const work = (): void => {
+    const slice = new HandlerSlice<DueQuery>(
+      { clock, watchdog: this.#watchdog, pagedReads: null },
+      {
+        startWindowMs: ROUND_MS,
+        callMs: this.#limitMs,
+        budgetMs: Number.POSITIVE_INFINITY,
+        hardLimitMs: ROUND_MS + this.#limitMs + WATCHDOG_GRACE_MS,
+      },
+    );
+    const isFinished = slice.watch(() => {
       for (const due of queries) {
+        if (!slice.start(due, attempts.length)) return;
         const attempt: Attempt = { due, outcome: null, ms: this.#limitMs };
         attempts.push(attempt);
-        const startedAt = clock.now();
-        attempt.outcome = this.#runQuery(due, ask, at, startedAt);
-        attempt.ms = clock.now() - startedAt;
-        if (startedAt + attempt.ms >= endsAt) return;
+        attempt.outcome = this.#runQuery(due, ask, at, slice);
+        attempt.ms = slice.callMs;
       }
-    };
-    if (this.#watchdog === undefined) work();
-    else if (!this.#watchdog(ROUND_MS + this.#limitMs + WATCHDOG_GRACE_MS, work)) {
+    });
+    if (!isFinished) {
       this.#machine.views?.clearCache();
       this.#unpolledMs += this.#limitMs;
     }
@@ -155,18 +162,21 @@ export class QueryLimiter {
   }
 
   /** Returns null if the query has run out of time, even if its handler has caught that error. */
-  #runQuery({ query, index }: DueQuery, ask: RunQuery, at: Cursor, startedAt: number): QueryOutcome | null {
+  #runQuery(
+    { query, index }: DueQuery,
+    ask: RunQuery,
+    at: Cursor,
+    slice: HandlerSlice<DueQuery>,
+  ): QueryOutcome | null {
     if (at.index < index) {
       const text = `a repair has taken this node's state back to entry ${at.index}: try another node`;
       return { error: new SmaltiError('OFFLINE', text, { retryable: true }) };
     }
     const { clock } = this.#deps;
-    let countedTo = startedAt;
-    let hasExpired = false;
+    let countedTo = clock.now();
     const beforeRead = (): void => {
       const now = clock.now();
-      hasExpired ||= now > startedAt + this.#limitMs;
-      if (hasExpired) throw this.#overrunError(query);
+      if (slice.checkOverrun(now)) throw this.#overrunError(query);
       this.#unpolledMs += now - countedTo;
       countedTo = now;
       this.#pollConnections(now);
@@ -175,9 +185,9 @@ export class QueryLimiter {
       const result = ask(
         this.#isDefinedMachine ? { ...(query as DefinedCall), [BEFORE_READ]: beforeRead } : query,
       );
-      return hasExpired ? null : { bytes: this.#encodeResult(result), at };
+      return slice.hasOverrun ? null : { bytes: this.#encodeResult(result), at };
     } catch (error) {
-      return hasExpired ? null : { error };
+      return slice.hasOverrun ? null : { error };
     } finally {
       this.#unpolledMs += clock.now() - countedTo;
     }

@@ -1,0 +1,93 @@
+import type { Clock } from '../../ports/clock.ts';
+import type { PagedReads, Watchdog } from '../checked-plugins/service-hooks.ts';
+
+export interface SlicePorts {
+  readonly clock: Pick<Clock, 'now'>;
+  readonly watchdog: Watchdog | undefined;
+  /** With these controls, reads of the disk do not count against {@link SliceLimits.callMs}. */
+  readonly pagedReads: PagedReads | null;
+}
+
+/** All limits but `callMs` count from the start of the time slice. */
+export interface SliceLimits {
+  /** No further call starts after this time. */
+  readonly startWindowMs: number;
+  /** A call is out of time once it has run for this long. */
+  readonly callMs: number;
+  /** Any call is out of time after this time, even if the disk has used it. */
+  readonly budgetMs: number;
+  /** The watchdog terminates the work after this time. */
+  readonly hardLimitMs: number;
+}
+
+/** Measures one time slice of the user's handlers, which share one use of the watchdog, and the call that is running in it. */
+export class HandlerSlice<Call> {
+  /** True if the current call has been found out of time. It stays true even if the handler catches the exception of its read. */
+  hasOverrun = false;
+  current: { readonly call: Call; readonly index: number } | null = null;
+  readonly #ports: SlicePorts;
+  readonly #limits: SliceLimits;
+  readonly #startedAt: number;
+  #callStartedAt = 0;
+  #readMsBeforeCall = 0;
+
+  constructor(ports: SlicePorts, limits: SliceLimits) {
+    this.#ports = ports;
+    this.#limits = limits;
+    this.#startedAt = ports.clock.now();
+  }
+
+  get elapsedMs(): number {
+    return this.#ports.clock.now() - this.#startedAt;
+  }
+
+  /** The time since the current call started. */
+  get callMs(): number {
+    return this.#ports.clock.now() - this.#callStartedAt;
+  }
+
+  /** True if the current call would be within its limit without its reads of the disk. */
+  get isDiskBound(): boolean {
+    return this.#diskMs > 0 && !this.#exceedsCallLimit(this.#ports.clock.now());
+  }
+
+  /** Returns false if the watchdog has terminated the work. */
+  watch(work: () => void, onPromise?: (promise: Promise<unknown>) => void): boolean {
+    const { watchdog, pagedReads } = this.#ports;
+    let isFinished = true;
+    const watched = (): void => {
+      if (watchdog === undefined) work();
+      else isFinished = watchdog(this.#limits.hardLimitMs, work, onPromise);
+    };
+    // Inside the watchdog, a termination would skip the cleanup of `speculate`.
+    if (pagedReads === null) watched();
+    else pagedReads.speculate(watched);
+    return isFinished;
+  }
+
+  /** Returns false if it is too late for another call. */
+  start(call: Call, index: number): boolean {
+    const { clock, pagedReads } = this.#ports;
+    const now = clock.now();
+    if (index > 0 && now - this.#startedAt > this.#limits.startWindowMs) return false;
+    this.hasOverrun = false;
+    this.#callStartedAt = now;
+    this.#readMsBeforeCall = pagedReads?.readMs ?? 0;
+    this.current = { call, index };
+    return true;
+  }
+
+  /** Updates and returns {@link hasOverrun}. */
+  checkOverrun(now = this.#ports.clock.now()): boolean {
+    this.hasOverrun ||= now - this.#startedAt > this.#limits.budgetMs || this.#exceedsCallLimit(now);
+    return this.hasOverrun;
+  }
+
+  get #diskMs(): number {
+    return (this.#ports.pagedReads?.readMs ?? 0) - this.#readMsBeforeCall;
+  }
+
+  #exceedsCallLimit(now: number): boolean {
+    return now - this.#callStartedAt - this.#diskMs > this.#limits.callMs;
+  }
+}
