@@ -39,6 +39,7 @@ export {
 } from './contracts/machine/machine-version.ts';
 export { brand } from './errors/brand.ts';
 export { unreachable, violated } from './errors/invariant.ts';
+export { awaitNextPart, withUnknownOutcome } from './errors/unknown-outcome.ts';
 export {
   type CommandEnvelope,
   decodeEnvelope,

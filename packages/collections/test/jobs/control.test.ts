@@ -1,5 +1,7 @@
-import { describe, expect, it } from 'vitest';
+import { SmaltiError } from '@smalti/core';
+import { describe, expect, it, vi } from 'vitest';
 import type { Job, Schema } from '../../src/index.ts';
+import { drain } from '../../src/jobs/queue/control.ts';
 import {
   markHandled,
   type Process,
@@ -298,6 +300,26 @@ describe('emptying a queue', () => {
     await sim.complete(job?.done() as Promise<void>);
     await sim.complete(queue.put('again', { key: 'one', dedupKey: '7' }));
     expect((await sim.complete(queueOf(b).take()))?.value).toBe('again');
+  });
+
+  it('has an unknown outcome if it fails between two of its commands', async () => {
+    const page = {
+      kind: 'results',
+      results: [
+        { kind: 'integer', value: 500 },
+        { kind: 'value', value: 'next' },
+      ],
+    };
+    const offline = new SmaltiError('OFFLINE', 'no leader', { outcome: 'not-applied', retryable: true });
+    const at = {
+      execute: vi.fn().mockResolvedValueOnce({ result: page }).mockRejectedValue(offline),
+    } as never;
+    await expect(drain(at, {})).rejects.toMatchObject({
+      code: 'UNKNOWN_OUTCOME',
+      outcome: 'unknown',
+      retryable: false,
+    });
+    await expect(drain(at, {})).rejects.toBe(offline);
   });
 
   it('destroys it, which ends leases and waits for results, while a reader of events goes on', async () => {

@@ -49,7 +49,8 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorDescription>> = {
   },
   UNKNOWN_OUTCOME: {
     about: 'calls',
-    meaning: 'The command timed out after it was sent. It may have been applied, or may still be.',
+    meaning:
+      'The command was sent, and then it timed out or its node could not follow it. It may have been applied, or may still be.',
     advice: 'Call `group.outcome(error.details.id)`, or read the state to find out.',
   },
   OVERTAKEN: {

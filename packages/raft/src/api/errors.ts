@@ -167,7 +167,8 @@ export function unreadableOnLeader(reason: string, outcome: Outcome, id: Command
 }
 
 export function outOfOrderError(next: number, outcome: Outcome, id: CommandId | null): GroupError {
-  const text = `the client session expects sequence number ${next}, but got ${id?.sequence}: the command was not applied`;
+  const effect = outcome === 'unknown' ? 'send the lower numbers first' : 'the command was not applied';
+  const text = `the client session expects sequence number ${next}, but got ${id?.sequence}: ${effect}`;
   return commandError('OUT_OF_ORDER', text, outcome, id);
 }
 

@@ -10,10 +10,16 @@ import {
   type Term,
 } from '@smalti/core';
 import { type CommandId, type SessionKey, sessionKeyAt, sessionKeyOf } from '@smalti/core/client-session';
-import { DEFAULT_CALL_TIMEOUT_MS, encodeEnvelope, InFlightMap } from '@smalti/core/internal';
+import {
+  DEFAULT_CALL_TIMEOUT_MS,
+  encodeEnvelope,
+  InFlightMap,
+  withUnknownOutcome,
+} from '@smalti/core/internal';
 import {
   callAbortedError,
   commandOvertaken,
+  GroupError,
   offlineError,
   sessionUnknown,
   unknownOutcome,
@@ -279,6 +285,7 @@ export class Commands implements PendingCommands {
     this.#queue = taken === this.#queue.length ? [] : this.#queue.slice(taken);
     for (const request of requests) {
       if (request.envelopes.length === 0) request.envelopes = this.#assignSequence(request);
+      request.isDequeued = true;
       request.entryCount = request.envelopes.length;
     }
     return requests;
@@ -286,7 +293,10 @@ export class Commands implements PendingCommands {
 
   requeue(requests: readonly Request[]): void {
     if (requests.length === 0) return;
-    for (const request of requests) if (request.state !== 'done') request.state = 'queued';
+    for (const request of requests) {
+      request.isDequeued = false;
+      if (request.state !== 'done') request.state = 'queued';
+    }
     this.#queue = [...requests, ...this.#queue].sort((a, b) => a.number - b.number);
   }
 
@@ -614,8 +624,15 @@ export class Commands implements PendingCommands {
     request.isSettled = true;
     request.deadline = Number.POSITIVE_INFINITY;
     request.unlisten?.();
+    // The error of a `Group.outcome` request describes that request, which is safe to repeat.
+    const mayBeApplied = error?.outcome === 'unknown' && request.kind.type !== 'fill';
     try {
-      request.settle(error, settlement);
+      request.settle(
+        mayBeApplied
+          ? withUnknownOutcome(error, 'the command may have been applied, or may still be', GroupError)
+          : error,
+        settlement,
+      );
     } finally {
       request.calls?.settle(request.writeNumber);
     }

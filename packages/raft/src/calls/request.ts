@@ -57,6 +57,8 @@ export class Request implements Waiter {
   /** Null until the request has a sequence number. */
   session: ClientSession | null = null;
   sequence = 0;
+  /** True unless the request is still, or again, in the queue. Handlers run before `state` changes, and may abort a call of their round. */
+  isDequeued = false;
   /** True if an earlier copy may be in flight even though the request is queued. */
   mayHaveCopyInFlight = false;
   /** True if the leader must prepare or split the command. */
@@ -96,7 +98,7 @@ export class Request implements Waiter {
 
 /** Returns the outcome of a request that has not settled. */
 export function outcomeOf(request: Request): 'not-applied' | 'unknown' {
-  if (request.kind.type === 'fill') return 'unknown';
+  if (request.kind.type === 'fill' || request.isDequeued) return 'unknown';
   return request.state === 'queued' && !request.mayHaveCopyInFlight ? 'not-applied' : 'unknown';
 }
 

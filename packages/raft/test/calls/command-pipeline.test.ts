@@ -11,6 +11,7 @@ import { Simulation } from '@smalti/simulator';
 import type { GroupMessage } from '@smalti/wire';
 import { describe, expect, it, vi } from 'vitest';
 import { MAX_BATCH_BYTES, resolveLimits } from '../../src/api/defaults.ts';
+import { quarantinedError } from '../../src/api/errors.ts';
 import type { Limits } from '../../src/api/options.ts';
 import { Admission } from '../../src/calls/admission.ts';
 import { Backlog } from '../../src/calls/backlog.ts';
@@ -645,5 +646,38 @@ describe('a forwarded command that the leader cannot decode', () => {
     proposals.forget(FOLLOWER);
     proposals.endTurn(false);
     expect(log).toEqual([]);
+  });
+});
+
+describe('a command that may have been applied', () => {
+  const at = { index: 1 as Index, term: TERM };
+
+  it.each([
+    ['UNKNOWN_OUTCOME', 'OFFLINE', new SmaltiError('STORAGE_CORRUPT', 'a chunk is damaged')],
+    ['DIVERGED', 'DIVERGED', null],
+  ])('fails with %s in a quarantine, and is not retryable', (sentCode, queuedCode, damage) => {
+    const { send, commands } = createHarness();
+    const errors: unknown[] = [];
+    const settle: Settle = (error) => errors.push(error);
+    send(1, false, settle);
+    commands.send([Uint8Array.of(2)], { type: 'session' }, new HandleCalls(), {}, settle);
+    commands.giveUpAll((outcome, id) => quarantinedError({ at, damage }, outcome, id));
+    expect(errors).toMatchObject([
+      { code: sentCode, outcome: 'unknown', retryable: false, details: { id: { sequence: 1 } } },
+      { code: queuedCode, outcome: 'not-applied', retryable: true },
+    ]);
+  });
+
+  it('includes one that is aborted while the leader prepares its proposal', () => {
+    const controller = new AbortController();
+    const { own, proposals, log } = createHarness({}, (envelope) => {
+      controller.abort();
+      return envelope;
+    });
+    const settle = vi.fn();
+    own.send([Uint8Array.of(1)], { type: 'session' }, new HandleCalls(), controller, settle);
+    proposals.endTurn(false);
+    expect(log).toEqual([1]);
+    expect(settle.mock.calls).toMatchObject([[{ code: 'ABORTED', outcome: 'unknown' }, null]]);
   });
 });

@@ -1,4 +1,5 @@
 import { SmaltiError } from '@smalti/core';
+import { awaitNextPart } from '@smalti/core/internal';
 import {
   type BatchPage,
   type CancelledPage,
@@ -199,7 +200,7 @@ export class Batch<R = unknown> {
         before: next.before,
         running,
       } as const;
-      const { result, at } = await this.#storedKey.execute(command, call);
+      const { result, at } = await awaitNextPart(this.#storedKey.execute(command, call), cancelled);
       const page = parseJson<CancelledPage>(result);
       cancelled += page.cancelled;
       if (page.next === null) return { at: at.index, changed: cancelled > 0, cancelled };

@@ -1,3 +1,4 @@
+import { awaitNextPart } from '@smalti/core/internal';
 /* The calls that look up, cancel and remove jobs from outside their handlers. */
 import type { CallOptions, ReadOptions } from '../../calls/call-options.ts';
 import { type Changed, integerOf } from '../../calls/results.ts';
@@ -44,7 +45,10 @@ export async function cancel(at: StoredKey, job: JobReference, options: CancelOp
 
 export async function drain(at: StoredKey, options: CallOptions): Promise<Drained> {
   for (let [removed, before] = [0, null as string | null]; ; ) {
-    const placed = await at.execute({ op: 'drainjobs', name: at.key, before }, options);
+    const placed = await awaitNextPart(
+      at.execute({ op: 'drainjobs', name: at.key, before }, options),
+      removed,
+    );
     const [count = placed.result, next] = placed.result.kind === 'results' ? placed.result.results : [];
     removed += integerOf(count);
     before = next?.kind === 'value' ? next.value : null;

@@ -1,4 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
+import { awaitNextPart } from '@smalti/core/internal';
 import type { KvCommand, KvMachine, KvResult } from '@smalti/keyspace';
 import type { JobView } from '@smalti/keyspace/wire';
 import type { JobsChanged } from '@smalti/node/view';
@@ -99,7 +100,7 @@ export class JobChanges {
   }
 
   async #executeAndCount(command: KvCommand): Promise<KvResult> {
-    const result = await this.#execute(command);
+    const result = await awaitNextPart(this.#execute(command), this.changed);
     for (const each of result.kind === 'results' ? result.results : [result])
       if (each.kind === 'integer') this.changed += Number(each.value);
     return result;
