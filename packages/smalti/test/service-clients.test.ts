@@ -19,6 +19,7 @@ import {
   mapOf,
   openSmalti,
 } from '../src/index.ts';
+import { testCluster } from '../src/testing.ts';
 
 const password = 'the-password-of-these-tests';
 const ticketKey = 'k'.repeat(32);
@@ -106,6 +107,18 @@ describe('connectService', () => {
     const counts = live.seatCount();
     expect(await counts.next()).toMatchObject({ value: 0 });
     expect(await Promise.all([counts.next(), commands.hold('A1')])).toMatchObject([{ value: 1 }, ADA]);
+  });
+
+  it('gets a rejection that later results evict from its session', async () => {
+    const machine = defineService({
+      name,
+      state: {},
+      commands: { take: (_, bytes: number, { reject }) => new Uint8Array(bytes || reject('MISSING')) },
+    });
+    const cluster = await closedLater(testCluster({ nodes: 1, machine }));
+    const { commands } = await cluster.connect();
+    const calls = Array.from({ length: 61 }, (_, i) => commands.take(i && 300_000));
+    expect((await outcomesOf(...calls))[0]).toBe('MISSING');
   });
 
   it('types the public calls, and keeps a pipeline in order around failed ones', async () => {

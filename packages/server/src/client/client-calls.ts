@@ -317,19 +317,22 @@ export class ClientCalls {
       (error, executed) => {
         this.#countInFlight('writes', -1, bytes);
         this.#window.settled(verdict, bytes, now, this.#orderedCalls.size > 0);
-        if (executed === null) this.#failWrite(id, as, error as SmaltiError);
-        else if (this.#serviceQueries === null) this.#answerWrite(id, executed);
-        else this.#serviceQueries.afterQueries(() => this.#answerWrite(id, executed));
+        const end = executed ?? (error as SmaltiError);
+        if (error !== null && !isLoggedFailure(error)) this.#failWrite(id, as, error);
+        else if (this.#serviceQueries === null) this.#answerWrite(id, end);
+        else this.#serviceQueries.afterQueries(() => this.#answerWrite(id, end));
       },
       { as, through: write.through, first: /* mark: write-is-first */ write.first },
     );
     return true;
   }
 
-  #answerWrite(id: number, { result, at }: Executed<unknown>): void {
+  #answerWrite(id: number, end: Executed<unknown> | SmaltiError): void {
     // After a stop, the replies to earlier reads are dropped. Drop this reply too, so that the client resends the write and notices
     // that the write overtook those reads.
-    if (!this.#isStopped) this.#answer(id, result, at, 'unknown');
+    if (this.#isStopped) return;
+    if ('at' in end) this.#answer(id, end.result, end.at, 'unknown');
+    else this.#outbox.fail(id, end);
   }
 
   #failWrite(id: number, as: CommandId, error: SmaltiError): void {
@@ -356,10 +359,7 @@ export class ClientCalls {
       },
       (error: SmaltiError) => {
         this.#countInFlight('fills', -1);
-        // The session table knows only that the result codec failed. This node's own error has the reason.
-        const hasReason =
-          error.code === 'ENCODING' && refusal.code === 'ENCODING' && refusal.outcome === error.outcome;
-        if (SESSION_ERRORS.has(error.code)) outbox.fail(id, hasReason ? refusal : error);
+        if (SESSION_ERRORS.has(error.code)) outbox.fail(id, error);
         else outbox.end(error);
       },
     );
@@ -487,6 +487,15 @@ export class ClientCalls {
     if (isNodeFault(error)) this.#outbox.end(error);
     else this.#outbox.fail(id, error);
   }
+}
+
+/**
+ * Returns true if the error is the result of the write's log entry: a rejection, a skip, an unreadable result, or a fill. The sequence
+ * number is then used, and a second request could find that later results have evicted this one. A refusal before the log can have the same
+ * code, but has no `details.refused`.
+ */
+function isLoggedFailure({ code, outcome, details }: SmaltiError): boolean {
+  return 'refused' in details || code === 'OVERTAKEN' || (code === 'ENCODING' && outcome === 'unknown');
 }
 
 function bytesOf({ query, given }: Read): number {
