@@ -418,7 +418,42 @@ describe('a call from outside', () => {
     const { hooks } = new ServiceReplica(withoutHandlers);
     expect(
       replica.round(...[raw('secret'), dump].map((each) => hooks.fromOutside('command', each, http))),
-    ).toEqual(['unknown-command', undefined]);
+    ).toEqual(['unknown-command', 'invalid-input']);
+  });
+
+  describe('over HTTP, while the nodes have different code', () => {
+    const http = { ...client, via: 'http' } as const;
+    const run = (_: unknown, input: unknown) => input;
+    const schema: InputSchema = { '~standard': { version: 1, validate: (value) => ({ value }) } };
+    const releases = {
+      unknown: withoutHandlers,
+      plain: defineService({ ...base, commands: { echo: run } }),
+      checked: defineService({ ...base, commands: { echo: { schema, run } } }),
+    };
+    const receive = (release: keyof typeof releases, input: unknown) =>
+      new ServiceReplica(releases[release]).hooks.fromOutside('command', raw('echo', input), http);
+
+    it.each([
+      ['checked', 'plain', 'a', 'invalid-input'],
+      ['checked', 'plain', null, 'invalid-input'],
+      ['checked', 'plain', undefined, undefined],
+      ['unknown', 'plain', 'a', 'invalid-input'],
+      ['unknown', 'plain', {}, undefined],
+      ['unknown', 'checked', 'a', 'a'],
+      ['plain', 'checked', {}, {}],
+    ] as const)('from %s to %s, %j gives %j', (receiver, leader, input, result) => {
+      expect(new ServiceReplica(releases[leader]).round(receive(receiver, input))).toEqual([result]);
+    });
+
+    it('refuses the input that release 0.6.0 forwards', () => {
+      const sent = service.codecs.commands.decode(encodeCall(raw('echo', 'a'), 0x0a));
+      expect(new ServiceReplica(releases.plain).round(sent)).toEqual(['invalid-input']);
+    });
+
+    it('sends an input without the flag for which release 0.6.0 would drop it', () => {
+      const bytes = service.codecs.commands.encode(receive('checked', 1) as never);
+      expect(hex(bytes)).toBe('000001 046563686f 26 03616e6e 0401'.replaceAll(' ', ''));
+    });
   });
 });
 
@@ -462,6 +497,23 @@ describe('the switch from defineMachine', () => {
       'invalid-input',
       0,
     ]);
+  });
+
+  it('runs the calls that were accepted before it, and checks later ones', () => {
+    const replica = new ServiceReplica(switching);
+    const { hooks } = replica;
+    const accept = () => hooks.fromOutside('query', machine.query('double', 2), client);
+    const [command, query] = [hooks.outgoing(raw('double', 2)), accept()];
+    replica.version = 2;
+    const late = hooks.fromOutside('command', machine.command('double', 2), client);
+    expect(replica.round(command, hooks.outgoing(command), late)).toEqual([4, 4, 'invalid-input']);
+    expect(replica.ask(query, accept()).settle()).toEqual([4, 'invalid-input']);
+  });
+
+  it("keeps an old caller's conversion if the service has no schema", () => {
+    const replica = new ServiceReplica(defineService({ ...base, commands: { double: double.run } }));
+    const old = machine.command('double', 2);
+    expect(replica.round(replica.hooks.fromOutside('command', old, client, givenInputOf(old)))).toEqual([4]);
   });
 
   it('applies an entry by its form, and reports a missing logWritesSince', () => {

@@ -1,29 +1,23 @@
 // Until a group has switched to logged writes, any member may still run `defineMachine`. So calls travel and are logged in its form.
 import { RejectCommand } from '@smalti/core';
 import { checkKnown } from '../call-codecs.ts';
-import type { HandlerTable, Operation } from '../handler-table.ts';
+import type { HandlerTable } from '../handler-table.ts';
 import type { CommandContext, MachineCommand } from '../types.ts';
 import { inputCodec, validateInput } from '../value-codec.ts';
-import { checkedInput, findOperation } from './calls.ts';
+import { checkedInput, findOperation, pendingSchema } from './calls.ts';
 import { decodeCommand, encodeCommand, NO_INPUT, type ServiceCall } from './codecs.ts';
 import { toError } from './failures.ts';
 import type { LimitedRuns } from './limited-runs.ts';
-import { CallFlag } from './raw-call.ts';
 import type { ServiceContext } from './types.ts';
 
 /** No machine reaches this version, so all replicas reject this command alike, whatever their code. */
 const REFUSED_COMMAND: MachineCommand = { name: '@refused', since: 2 ** 31 - 1, input: NO_INPUT };
 
-/** Returns the schema that a call still needs. Before the switch, the output of a caller's schema is taken as it is. */
-export function pendingSchema({ flags }: ServiceCall, { schema }: Operation): Operation['schema'] {
-  return flags & CallFlag.schemaOutput ? undefined : schema;
-}
-
 /** Checks a call, and returns it in the form of `defineMachine`, which has no caller. @throws SmaltiError `REJECTED`. */
 export function toMachineCommand(table: HandlerTable, runs: LimitedRuns, call: ServiceCall): MachineCommand {
   try {
     const operation = findOperation(table, 'command', call);
-    const schema = pendingSchema(call, operation);
+    const schema = pendingSchema(table, call, operation);
     const run = () => inputCodec.encode(checkedInput('command', call, schema));
     const input = schema === undefined ? run() : runs.runOnce('command', call, run);
     if ('reason' in input) throw toError('command', input);

@@ -6,7 +6,7 @@ import { NEEDS_VERSION_MESSAGE } from '../handler-machine.ts';
 import { type Handler, type HandlerTable, HIDDEN_PREFIX, type Operation } from '../handler-table.ts';
 import type { InputSchema } from '../types.ts';
 import { inputCodec, valueCodec } from '../value-codec.ts';
-import { asCall, describeNonCall, markResent, type ServiceCall, serviceCall } from './codecs.ts';
+import { asCall, describeNonCall, markResent, NO_INPUT, type ServiceCall, serviceCall } from './codecs.ts';
 import { OwnRejection } from './failures.ts';
 import { CallFlag } from './raw-call.ts';
 
@@ -17,6 +17,7 @@ export function stampOrigin(
   decoded: DefinedCall,
   origin: CallOrigin,
   given: Uint8Array | null,
+  logsWrites: boolean,
 ): ServiceCall {
   const denied = (text: string) => new SmaltiError('DENIED', text, { outcome: outcomeOf(kind) });
   const call = asCall(decoded);
@@ -28,18 +29,22 @@ export function stampOrigin(
     throw denied(`the ${kind} ${name} is internal, so only members may call it`);
   if (kind === 'command' && table.actions.has(name))
     throw denied(`${name} is an action, so only a handler can schedule it: call a command instead`);
-  const isHttp = origin.via === 'http';
-  if (isHttp && operation !== undefined && operation.schema === undefined && !isEmpty(call.input))
+  const lacksSchema = operation !== undefined && operation.schema === undefined;
+  const httpFlag = origin.via === 'http' ? classifyBody(call.input, operation) : 0;
+  if (httpFlag === CallFlag.httpInput && lacksSchema)
     throw denied(
       `the ${kind} ${name} has no schema, so it takes no input over HTTP: declare a schema, or send no body`,
     );
   const hasMachineForm = !('form' in decoded);
+  // Only a schema can repeat the client's conversion of its original input.
+  const original = hasMachineForm && !(lacksSchema && given?.length) ? given : null;
+  const outputFlags = CallFlag.schemaOutput | (logsWrites ? 0 : CallFlag.checked);
   const flags =
     CallFlag.outside |
     (origin.isLimited ? CallFlag.limited : 0) |
-    (isHttp ? CallFlag.http : 0) |
-    (hasMachineForm && given === null ? CallFlag.schemaOutput : 0);
-  const input = hasMachineForm && given !== null && given.length > 0 ? new Uint8Array(given) : call.input;
+    httpFlag |
+    (hasMachineForm && original === null ? outputFlags : 0);
+  const input = original?.length ? new Uint8Array(original) : call.input;
   const stamped = serviceCall(name, input, flags, /* mark: verified-caller */ origin.caller ?? '');
   return markResent(stamped, origin.sentAtIndex);
 }
@@ -70,13 +75,32 @@ export function findHandler({ handlers }: Operation, version: number): Handler {
   throw new RejectCommand('version', NEEDS_VERSION_MESSAGE);
 }
 
+/**
+ * Returns the schema that a call still needs. A member runs the schema itself until it has applied the switch from `defineMachine`, so
+ * the schema's output can reach a leader that has switched. No member does that once `oldestVersion` has reached `logWritesSince`.
+ */
+export function pendingSchema(
+  table: HandlerTable,
+  { flags }: ServiceCall,
+  { schema }: Operation,
+): Operation['schema'] {
+  const isChecked = flags === CallFlag.schemaOutput || (flags & CallFlag.checked) !== 0;
+  return isChecked && table.oldestVersion < table.logWritesSince ? undefined : schema;
+}
+
 /** Returns the input for the handler. @throws RejectCommand, or whatever the schema throws. */
 export function checkedInput(
   kind: CallKind,
   { name, input, flags }: ServiceCall,
   schema: InputSchema | undefined,
 ): unknown {
-  if (schema === undefined && flags & CallFlag.http) return undefined;
+  if (schema === undefined && flags & (CallFlag.httpEmpty | CallFlag.httpInput)) {
+    if (flags & CallFlag.httpEmpty && isEmpty(input)) return undefined;
+    throw new RejectCommand(
+      ServiceReason.invalidInput,
+      `the ${kind} ${name} has no schema on the leader, so it takes no input over HTTP: call it when all nodes declare the schema, or send no body`,
+    );
+  }
   const parsed = parseInput({ kind, name, schema }, input, (flags & CallFlag.schemaOutput) !== 0);
   if ('value' in parsed) return parsed.value;
   throw new RejectCommand(ServiceReason.invalidInput, parsed.message);
@@ -91,6 +115,12 @@ export function encodeResult(result: unknown): Uint8Array {
   throw new TypeError(
     'a handler must be synchronous, but this one returned a promise: do asynchronous work in an action',
   );
+}
+
+/** Returns the flag for the body of an HTTP call. For a schema, `{}` and `null` are inputs like any other. */
+function classifyBody(input: Uint8Array, operation: Operation | undefined): number {
+  const hasNoInput = operation?.schema === undefined ? isEmpty(input) : compareBytes(input, NO_INPUT) === 0;
+  return hasNoInput ? CallFlag.httpEmpty : CallFlag.httpInput;
 }
 
 /** Many HTTP clients send `{}` or `null` in place of an empty body. */

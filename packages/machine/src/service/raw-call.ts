@@ -3,8 +3,23 @@ import { writeBytes } from '../value-codec.ts';
 
 /** The forms of a service follow two zero bytes, which `defineMachine` reads as an empty name and refuses. */
 export const Form = { call: 1, writes: 2, rejection: 3 } as const;
-/** The node that receives a call sets these flags. `schemaOutput` marks an input that the caller's schema has already transformed. */
-export const CallFlag = { schemaOutput: 1, outside: 2, limited: 4, http: 8, resent: 16 } as const;
+/** The node that receives a call sets these flags. Release 0.6.0 ignores those above `resent`. */
+export const CallFlag = {
+  /** The caller's schema has already transformed the input. */
+  schemaOutput: 1,
+  outside: 2,
+  limited: 4,
+  /**
+   * An HTTP body stands for no input if the handler has no schema. Release 0.6.0 sets this flag for every body, and its leader then
+   * replaces any input with `undefined`.
+   */
+  httpEmpty: 8,
+  resent: 16,
+  /** An HTTP body is an input, which only a handler with a schema may receive. */
+  httpInput: 32,
+  /** The node has accepted a `schemaOutput` by the rules of `defineMachine`, before the switch. */
+  checked: 64,
+} as const;
 
 /** Encodes a call of a command or a query. A client sets neither flags nor a caller. Only a `resent` call has `sentAtIndex`. */
 export function encodeCall(

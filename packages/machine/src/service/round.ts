@@ -3,7 +3,7 @@ import { type RoundCall, type ServiceHost, ServiceReason } from '@smalti/core/in
 import type { HandlerTable } from '../handler-table.ts';
 import { createState, MapWriter } from '../machine-map.ts';
 import { validateValue } from '../value-codec.ts';
-import { checkedInput, encodeResult, findHandler, findOperation } from './calls.ts';
+import { checkedInput, encodeResult, findHandler, findOperation, pendingSchema } from './calls.ts';
 import {
   asCall,
   decodeCommand,
@@ -164,7 +164,7 @@ export class Round implements Batch<Uint8Array> {
     const { table } = this.#deps;
     const operation = findOperation(table, 'command', call);
     const handler = findHandler(operation, context.version);
-    const input = checkedInput('command', call, operation.schema);
+    const input = checkedInput('command', call, pendingSchema(table, call, operation));
     const state = createState(table.maps, MapWriter, scope);
     const result = encodeResult(handler(state, input, this.#createContext(call, scope, context)));
     if (/* mark: round-rejection */ scope.rejection !== null) throw scope.rejection;

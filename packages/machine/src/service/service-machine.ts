@@ -16,9 +16,17 @@ import { type HandlerTable, HIDDEN_PREFIX } from '../handler-table.ts';
 import { createState, HandlerScope, MapReader } from '../machine-map.ts';
 import type { CommandContext, MachineCommand, MachineDefinition, MachineQuery } from '../types.ts';
 import { encodeStored, valueCodec } from '../value-codec.ts';
-import { loggableCommand, pendingSchema, replicatedContext, toMachineCommand } from './before-switch.ts';
+import { loggableCommand, replicatedContext, toMachineCommand } from './before-switch.ts';
 import { CallCounts } from './call-counts.ts';
-import { checkedInput, encodeResult, findHandler, findOperation, requireCall, stampOrigin } from './calls.ts';
+import {
+  checkedInput,
+  encodeResult,
+  findHandler,
+  findOperation,
+  pendingSchema,
+  requireCall,
+  stampOrigin,
+} from './calls.ts';
 import {
   asCall,
   decodeCommand,
@@ -97,7 +105,7 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     origin: CallOrigin,
     given: Uint8Array | null = null,
   ): DefinedCall {
-    return stampOrigin(this.#table, kind, call, origin, given);
+    return stampOrigin(this.#table, kind, call, origin, given, this.logsWrites);
   }
 
   outgoing(command: unknown): unknown {
@@ -270,11 +278,7 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     const builtIn = decodeTaskCall(call);
     if (builtIn?.[0] === '@list') return new Tasks(scope).list(builtIn[1]);
     const operation = findOperation(this.#table, 'query', call);
-    const input = checkedInput(
-      'query',
-      call,
-      this.logsWrites ? operation.schema : pendingSchema(call, operation),
-    );
+    const input = checkedInput('query', call, pendingSchema(this.#table, call, operation));
     const state = createState(this.#table.maps, MapReader, scope);
     let rejection: RejectCommand | undefined;
     const context: QueryContext = {
