@@ -5,6 +5,7 @@ import { TABLE } from './commands/table.ts';
 import { abortTransaction, queueCommand } from './commands/transactions.ts';
 import { type Call, type ClientCall, word } from './context/command.ts';
 import { findRefusal, NO_AUTH } from './execution/refusals.ts';
+import { keepUnsentScript } from './execution/script-calls.ts';
 import { unsupportedCommand } from './execution/unsupported.ts';
 import { failure } from './protocol/reply.ts';
 
@@ -18,6 +19,12 @@ const HTTP_WORDS: ReadonlySet<string> = new Set(['post', 'host:']);
 /** Starts a request. Returns its reply or error if that is known immediately, and otherwise null. */
 export function runCommand(call: ClientCall): string | null {
   const name = word(call, 0).toLowerCase();
+  const reply = startCommand(call, name);
+  if (reply !== null) keepUnsentScript(call, name);
+  return reply;
+}
+
+function startCommand(call: ClientCall, name: string): string | null {
   const command = TABLE.get(name);
   if (command === undefined) {
     const http = refuseHttp(call, name);

@@ -26,7 +26,9 @@ import { HttpWarning } from './context/http-warning.ts';
 import { ScriptWindow } from './context/script-window.ts';
 import { Sentinel } from './context/sentinel.ts';
 import { SlowLog } from './context/slow-log.ts';
+import { UncachedScripts } from './context/uncached-scripts.ts';
 import { WaitQueues } from './context/wait-queues.ts';
+import { isScriptCached } from './execution/script-calls.ts';
 import { DEFAULT_RESP_LIMITS, type RespLimits } from './protocol/limits.ts';
 import { failure } from './protocol/reply.ts';
 import { RespConnection } from './resp-connection.ts';
@@ -56,6 +58,7 @@ export class RespServer implements ServerState {
   readonly monitors = new Set<ConnectionState>();
   readonly stats = new CommandStats();
   readonly scriptWindow = new ScriptWindow();
+  readonly uncachedScripts = new UncachedScripts((sha) => isScriptCached(this.#service, sha));
   readonly slowLog = new SlowLog();
   readonly httpWarning: HttpWarning;
   readonly access: Access;

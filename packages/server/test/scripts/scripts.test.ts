@@ -171,3 +171,20 @@ it('redis.log writes to the log of the leader', async () => {
   await send([evaluate(source)]);
   expect(warn).toHaveBeenCalledWith('low stock: 3', { script: sha1Hex(source) });
 });
+
+it.for([
+  ['is stopped', evaluate("local s = string.rep('x', 2^20) for i = 1, 17 do redis.call('set', 'a', s) end")],
+  ['is never sent', ['NONSENSE']],
+] as const)('knows the scripts of a transaction that %s, until a flush', async ([, failing]) => {
+  const [first, second] = [sha1Hex('return 41'), sha1Hex('return 42')];
+  const calls = [['MULTI'], failing, evaluate('return 41'), evaluate('return 42'), ['EXEC']];
+  expect((await send(calls)).at(-1)).toContain('EXECABORT');
+  expect(await send([['SCRIPT', 'EXISTS', first]])).toEqual([expect.stringContaining(':1')]);
+  expect(
+    await send([
+      ['EVALSHA', first, '0'],
+      ['SCRIPT', 'FLUSH'],
+      ['EVALSHA', second, '0'],
+    ]),
+  ).toEqual([':41', '+OK', expect.stringContaining('NOSCRIPT')]);
+});

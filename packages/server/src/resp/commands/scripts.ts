@@ -101,9 +101,13 @@ function load(call: Call): string | null {
 
 function exists(call: Call): string | null {
   const shas = call.words.slice(2).map((sha) => sha.toLowerCase());
+  const { uncachedScripts } = call.connection.server;
+  // The scripts of later requests must not count, nor those of earlier ones that turn out not to compile.
+  const kept = new Set(shas.filter((sha) => uncachedScripts.has(sha)));
+  const isKept = (sha: string): boolean => kept.has(sha) && uncachedScripts.has(sha);
   return ask(call, { op: 'scriptexists', shas }, (result, plain) =>
     result.kind === 'values'
-      ? array(result.values.map((found) => integer(found === null ? 0 : 1)))
+      ? array(shas.map((sha, at) => integer(result.values[at] !== null || isKept(sha) ? 1 : 0)))
       : plain(result),
   );
 }

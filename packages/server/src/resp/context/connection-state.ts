@@ -14,6 +14,7 @@ import type { Sentinel } from './sentinel.ts';
 import type { SlowLog } from './slow-log.ts';
 import { Subscriptions } from './subscriptions.ts';
 import { Transaction } from './transaction.ts';
+import type { UncachedScripts } from './uncached-scripts.ts';
 import type { WaitQueues } from './wait-queues.ts';
 
 /** `Transaction` limits the size of a transaction, by the active machine version. */
@@ -260,6 +261,7 @@ export interface ServerState {
   readonly writeBatcher: WriteBatcher;
   readonly sentinel: Sentinel;
   readonly scriptWindow: ScriptWindow;
+  readonly uncachedScripts: UncachedScripts;
   readonly waitQueues: WaitQueues;
   readonly access: Access;
 }

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import type { KvService } from '@smalti/node/internal';
 import type { Call } from '../context/command.ts';
 import { bulk } from '../protocol/reply.ts';
 import { submit } from './writes.ts';
@@ -32,6 +33,24 @@ export function sendScript(
     const reply = result.values[0] ?? '';
     return protocol === 3 ? reply : toResp2(reply);
   });
+}
+
+/** Returns true if this node's replica of the script cache has the script. */
+export function isScriptCached(service: KvService, sha: string): boolean {
+  try {
+    const result = service.machine.query({ op: 'scriptexists', shas: [sha] });
+    return result.kind === 'values' && result.values[0] !== null;
+  } catch {
+    // The state is not open yet, or has a damaged chunk.
+    return false;
+  }
+}
+
+/** Keeps the source of an `EVAL` that was refused or queued, and so may never be sent. It ignores any other request. */
+export function keepUnsentScript({ connection, words }: Call, name: string): void {
+  const source = words[1];
+  if ((name === 'eval' || name === 'eval_ro') && source !== undefined && connection.authenticated)
+    connection.server.uncachedScripts.add(sha1Hex(source), source);
 }
 
 export function sha1Hex(source: string): string {

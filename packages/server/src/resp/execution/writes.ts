@@ -32,9 +32,10 @@ export function submit(call: Call, given: KvCommand, render: Render = renderAsIs
 }
 
 /** Sends a command that names its database, without regard to blocked clients. The node's group must be open. */
-export function send(call: Call, command: KvCommand, render: Render): null | string {
+export function send(call: Call, given: KvCommand, render: Render): null | string {
   const { connection } = call;
-  const { gateway, scriptWindow } = connection.server;
+  const { gateway, scriptWindow, uncachedScripts } = connection.server;
+  const command = uncachedScripts.beforeSend(given);
   const numbered = call.number !== undefined;
   // Each command is admitted separately, before it joins a batch: a refused SET must not make a DEL in the same batch fail.
   const verdict = gateway.admit(command);
@@ -51,6 +52,7 @@ export function send(call: Call, command: KvCommand, render: Render): null | str
     connection.publishingCommands -= publishing;
     gateway.release(verdict);
     leaveWindow?.();
+    if (result !== null) uncachedScripts.afterApply(command, result);
     // `-OOM` promises that the command's sequence number is not used up, which is untrue once the command is in the log.
     if (numbered && result?.kind === 'error' && result.message === OUT_OF_MEMORY.message)
       answer(call, failure(`ERR ${result.message}`));
