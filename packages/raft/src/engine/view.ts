@@ -32,6 +32,8 @@ export interface EngineView {
   readonly transferTo: MemberKey | null;
   /** This node was removed from the group. */
   readonly removed: boolean;
+  /** The configuration index of the latest removal notice, or 0. A node that waits to be added receives such notices too. */
+  readonly removalNoticeIndex: Index;
   /** Follower only: our log is known to match the leader's up to here. */
   readonly verified: Index;
   /** Follower only: the highest commit index that the leader announced. */
@@ -102,6 +104,7 @@ export function createEngineView(core: Core): EngineView {
     changing: core.log.configurationIndex > core.commit || isJoint(core.log.configuration),
     transferTo: core.transfer?.to ?? null,
     removed: isRemoved(core),
+    removalNoticeIndex: core.removalNoticeIndex,
     verified: core.verified,
     leaderCommit: core.leaderCommit,
     session: createSessionView(core),

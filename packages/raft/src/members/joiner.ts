@@ -154,12 +154,12 @@ export class Joiner {
   }
 
   /** Handles a refusal that has new information about this node's membership. Returns false for other errors. */
-  #learnFromRefusal({ details }: SmaltiError): boolean {
+  #learnFromRefusal({ code, details }: SmaltiError): boolean {
+    if (code !== 'MEMBERSHIP_REFUSED') return false;
     const { reason, asOf } = details as { readonly reason?: string; readonly asOf?: Index };
+    if (asOf === undefined) return this.#acceptRemovalNotice();
     // A refusal can be new even at the same configuration index: another leader may know that this incarnation was a member earlier.
-    const isNew =
-      asOf !== undefined &&
-      (asOf > this.#notMemberAsOf || (asOf === this.#notMemberAsOf && reason === 'removed'));
+    const isNew = asOf > this.#notMemberAsOf || (asOf === this.#notMemberAsOf && reason === 'removed');
     if (!isNew) return false;
     const { view } = this.#context.consensus;
     // This node's log has caught up in the meantime.
@@ -176,6 +176,19 @@ export class Joiner {
     }
     this.#notMemberAsOf = asOf;
     this.#askIfNeeded();
+    return true;
+  }
+
+  /**
+   * Accepts a removal notice that the engine has ignored because this node's addition is uncommitted, and returns false without one.
+   * A leader that refuses a request early, as for an expired ticket, does not report whether the node was removed.
+   */
+  #acceptRemovalNotice(): boolean {
+    const { self, consensus } = this.#context;
+    const { view } = consensus;
+    if (view === null || view.wasEverMember(self) || !view.wasEverMember(self, view.removalNoticeIndex))
+      return false;
+    this.#hooks.removed(view.removalNoticeIndex);
     return true;
   }
 

@@ -31,7 +31,7 @@ class World {
   /** @param answers the leaders' replies in order: the entry that adds d, or a refusal. */
   constructor(
     answers: readonly (number | Refusal)[],
-    { mayJoin = true, known = false, removed = false, address = 'd:1' } = {},
+    { mayJoin = true, known = false, removed = false, address = 'd:1', removalNoticeIndex = 0 } = {},
   ) {
     this.#answers = [...answers];
     const learners = known ? [member('d', 7)] : [];
@@ -40,6 +40,7 @@ class World {
       configurationIndex: 1 as Index,
       leader: key('a'),
       removed,
+      removalNoticeIndex: removalNoticeIndex as Index,
       wasEverMember: (_: MemberKey) => false,
     } as Partial<EngineView> as EngineView;
     this.#view = view;
@@ -143,6 +144,18 @@ describe('a node that wants to be added', () => {
     world.lists('d:1', 30);
     expect(await world.run(10 * EVERY_MS)).toMatchObject({ requestedAsOf: [0, 20], removed: [] });
   });
+
+  it.each([
+    [40, [40]],
+    [20, []],
+  ])(
+    'ends after a refused ticket only if a removal notice (of entry %i) follows its addition',
+    async (removalNoticeIndex, removed) => {
+      const world = new World([{ reason: 'ticket' }], { removalNoticeIndex });
+      world.lists('d:1', 30);
+      expect(await world.run(10 * EVERY_MS)).toMatchObject({ removed });
+    },
+  );
 
   it('replaces its lost incarnation, unless the group has removed that', async () => {
     const old = { mayJoin: false, known: true };

@@ -210,6 +210,7 @@ function sendRemoval(core: Core, to: MemberKey): void {
  */
 export function handleRemoved(core: Core, { term, at }: Removed): void {
   const { log, options } = core;
+  core.removalNoticeIndex = at;
   // A restart can lower the commit index, but a leader appends a configuration only after the previous one is committed.
   const committed = Math.min(at, Math.max(core.commit, log.configurationIndex - 1)) as Index;
   if (!removalOverridesLog({ at, term }, log) || !log.wasEverMember(options.self, committed)) return;

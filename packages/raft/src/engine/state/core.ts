@@ -241,8 +241,10 @@ export interface Core {
   readonly slowness: Slowness;
   /** Leader only: the index of the last configuration whose commit has been handled in this term. */
   handledConfigurationIndex: Index;
-  /** The latest removal notice from a leader, or null. */
+  /** The latest removal notice that this node has accepted, or null. */
   removed: Removal | null;
+  /** The configuration index of the latest removal notice, accepted or not, or 0. */
+  removalNoticeIndex: Index;
   /** The configuration in the last `configuration` effect, and whether it was committed. */
   emittedConfiguration: { index: Index; committed: boolean };
 }
@@ -343,6 +345,7 @@ export function newCore(options: EngineOptions, recovered: Recovered, now: numbe
     slowness: newSlowness(now),
     handledConfigurationIndex: 0 as Index,
     removed: null,
+    removalNoticeIndex: 0 as Index,
     emittedConfiguration: { index: 0 as Index, committed: false },
   };
   core.verified = core.commit;
