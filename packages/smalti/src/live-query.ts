@@ -1,6 +1,6 @@
 import { abortEvent, endWith, Notifier, waitForAny } from '@smalti/collections/backend';
 import { compareBytes, onAbort, type SmaltiError, type StateMachine } from '@smalti/core';
-import { ClosableIterator, type ServiceHooks, ServiceReason, serviceOf } from '@smalti/core/internal';
+import { ClosableIterator, type QueryHooks, ServiceReason, serviceOf } from '@smalti/core/internal';
 import { type MachineCommand, type MachineQuery, valueCodec } from '@smalti/machine';
 import type { Member } from '@smalti/node';
 
@@ -28,7 +28,7 @@ async function* generateResults(
 ): AsyncGenerator<unknown> {
   const changed = new Notifier();
   let isStale = true;
-  const tracked = (serviceOf(machine) as ServiceHooks).track(query, () => {
+  const tracked = (serviceOf(machine) as QueryHooks).track(query, () => {
     isStale = true;
     changed.notify();
   });

@@ -10,7 +10,7 @@ import { asCall, describeNonCall, markResent, NO_INPUT, type ServiceCall, servic
 import { OwnRejection } from './failures.ts';
 import { CallFlag } from './raw-call.ts';
 
-/** Implements `ServiceHooks.fromOutside`. An unknown name passes, because the leader may have newer code. */
+/** Implements `SenderHooks.fromOutside`. An unknown name passes, because the leader may have newer code. */
 export function stampOrigin(
   table: HandlerTable,
   kind: CallKind,

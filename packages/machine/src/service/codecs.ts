@@ -67,7 +67,7 @@ export function markResent(call: ServiceCall, sentAtIndex = 0): ServiceCall {
   return sentAtIndex === 0 ? call : { ...call, flags: call.flags | CallFlag.resent, sentAtIndex };
 }
 
-/** Implements `ServiceHooks.sentAtIndex`. It runs for every call, and so decodes nothing else. */
+/** Implements `RoundHooks.sentAtIndex`. It runs for every call, and so decodes nothing else. */
 export function readSentAtIndex(bytes: Uint8Array): number {
   if (bytes[0] !== 0 || bytes[2] !== Form.call) return 0;
   try {

@@ -1,5 +1,5 @@
 import { type Cursor, SmaltiError, type Timer } from '@smalti/core';
-import { type ServiceHooks, ServiceReason } from '@smalti/core/internal';
+import { type QueryHooks, ServiceReason } from '@smalti/core/internal';
 import { HandlerScope } from '../machine-map.ts';
 import { requireCall } from './calls.ts';
 import type { ServiceCall } from './codecs.ts';
@@ -8,7 +8,7 @@ import type { LimitedRuns } from './limited-runs.ts';
 import { KEEP_READS, MARK_STALE, ReadSet, type TrackedCall } from './live-reads.ts';
 import type { AnyStore } from './write-set.ts';
 
-type Done = Parameters<ServiceHooks['ask']>[1];
+type Done = Parameters<QueryHooks['ask']>[1];
 type Outcome = Parameters<Done>[0];
 
 /** A live query that was not run, because a similar call has timed out, becomes stale within this time. */

@@ -71,7 +71,7 @@ export class Round implements Batch<Uint8Array> {
     this.#freeBytes = { limited: deps.freeBytes(true), unlimited: deps.freeBytes(false) };
   }
 
-  /** Implements `ServiceHooks.prepare`. */
+  /** Implements `RoundHooks.prepare`. */
   prepare(): Uint8Array[] {
     try {
       const commands = this.#deps.runs.run(this);

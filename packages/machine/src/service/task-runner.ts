@@ -22,7 +22,7 @@ const MAX_CHAIN_LENGTH = 100;
 
 /** Fires the due commands and runs the due actions, for one term of this node's leadership. */
 export class TaskRunner {
-  /** Implements `ServiceHooks.nextTaskAt`. */
+  /** Implements `TaskHooks.nextTaskAt`. */
   nextAt = 0;
   readonly #table: HandlerTable;
   readonly #runs: LimitedRuns;

@@ -162,3 +162,7 @@ export class Backlog {
     );
   }
 }
+
+export function hasCapacity({ entries, bytes }: Capacity): boolean {
+  return entries > 0 && bytes > 0;
+}

@@ -11,7 +11,8 @@ import {
   DEFAULT_CALL_TIMEOUT_MS,
   GuardedQuery,
   isBytes,
-  type ServiceHooks,
+  type QueryHooks,
+  type SenderHooks,
 } from '@smalti/core/internal';
 import { callError, handleClosedError, unsupportedByService } from '../api/errors.ts';
 import type {
@@ -45,7 +46,7 @@ export interface HandlePort<Command, Query, Result> {
   readonly machine: StateMachine<Command, Query, Result> &
     Partial<Pick<AnyCheckedMachine, 'isChanging' | 'checkReads'>>;
   /** Undefined unless the state machine is a service. */
-  readonly service: Pick<ServiceHooks, 'outgoing' | 'ask'> | undefined;
+  readonly service: (SenderHooks & QueryHooks) | undefined;
   readonly commands: Commands;
   readonly reads: Reads;
   readonly admission: Admission;
@@ -327,7 +328,7 @@ function chooseRequestKind({ as, through = 0, first = false }: CommandOptions): 
 function encodeCommand<Command>(
   codec: Codec<Command>,
   command: Command,
-  service: Pick<ServiceHooks, 'outgoing'> | undefined,
+  service: SenderHooks | undefined,
 ): Uint8Array {
   try {
     const bytes = codec.encode(service === undefined ? command : (service.outgoing(command) as Command));

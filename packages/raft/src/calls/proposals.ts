@@ -1,15 +1,13 @@
-import { EntryKind, type Index, type MemberKey, type SmaltiError, type Term } from '@smalti/core';
+import type { Index, MemberKey, SmaltiError, Term } from '@smalti/core';
 import { type EntryDraft, ownPieces } from '@smalti/core/internal';
 import { MAX_BATCH_BYTES, MAX_BATCH_ENTRIES } from '../api/defaults.ts';
 import type { GroupContext } from '../context/context.ts';
-import type { Backlog, Capacity } from './backlog.ts';
+import { type Backlog, type Capacity, hasCapacity } from './backlog.ts';
 import type { BeforeAppend } from './before-append.ts';
 import type { Commands } from './commands.ts';
 import { ForwardReplies, type RefusalCause } from './forward-replies.ts';
-import { PLAIN_ROUND, type PreparedRound } from './prepared-round.ts';
 import type { Request } from './request.ts';
-import type { ServiceRounds } from './service-rounds.ts';
-import type { SlowCommands, WatchQueuedCommands } from './slow-commands.ts';
+import type { QueuedCommands, Round, Rounds } from './rounds/rounds.ts';
 
 /** Commands that a follower has forwarded, and that wait to be proposed. */
 interface ForwardedBatch {
@@ -20,7 +18,7 @@ interface ForwardedBatch {
   /** The batch's position among all that this node has accepted. */
   readonly serial: number;
   readonly term: Term;
-  readonly envelopes: readonly Uint8Array[];
+  envelopes: readonly Uint8Array[];
   readonly bytes: number;
   /** True if one of the commands must be prepared. Such a batch may be appended in pieces. */
   readonly unprepared: boolean;
@@ -39,9 +37,23 @@ interface BatchSlice {
   readonly end: number;
 }
 
+/** The drafts of one round, and the commands that they stand for. The drafts of the `own` requests start at `ownAt`. */
+interface Proposal {
+  readonly drafts: readonly EntryDraft[];
+  readonly own: readonly Request[];
+  readonly ownAt: number;
+  readonly slices: readonly BatchSlice[];
+}
+
+/** The error of a rejected envelope, and its position, from 1. */
+interface Rejection {
+  readonly error: SmaltiError;
+  readonly position: number;
+}
+
 /** The memory that an envelope needs in addition to its bytes. */
 const OVERHEAD_BYTES = 256;
-/** A preparation round takes at most this many of the node's own entries, because most of them may have to be requeued. */
+/** A round that may leave envelopes is offered at most this many of the node's own, because most of them may have to be requeued. */
 const MAX_ROUND_ENTRIES = 1_024;
 /** A codec's error message is cut to this length, because it may quote a command of any size. */
 const MAX_REASON_LENGTH = 500;
@@ -53,9 +65,7 @@ const MAX_REASON_LENGTH = 500;
  * After one forward (a follower's batch of commands) is refused, all that follow are refused too, so that later commands cannot overtake
  * the refused ones. The sender ends the refusals by skipping a forward number.
  *
- * While a command waits to be prepared, all commands are proposed in rounds: see `PreparedRounds`. Effects exist only in the drafts of
- * their round, so a command that is requeued or resent is prepared again. Commands that do not fit into a round are left to {@link SlowCommands}.
- * The commands of a service are always proposed in rounds: see {@link ServiceRounds}.
+ * A {@link Round} turns the commands of each proposal into entries. The commands that it leaves return to their queues.
  */
 export class Proposals {
   readonly #context: Pick<GroupContext, 'consensus' | 'limits' | 'propose' | 'note' | 'wake'>;
@@ -63,14 +73,8 @@ export class Proposals {
   readonly #backlog: Backlog;
   readonly #beforeAppend: BeforeAppend;
   readonly #replySender: ForwardReplies;
-  /** Null if the group has no preparer. */
-  readonly #slowCommands: SlowCommands | null;
-  /** Null unless the state machine is a service. */
-  readonly #serviceRounds: ServiceRounds | null;
-  /**
-   * Preparation rounds start alternately with forwarded commands and with this node's own commands, so that neither kind can use up the
-   * time of every round.
-   */
+  readonly #rounds: Rounds;
+  /** Rounds that may leave envelopes start alternately with forwarded and own commands, so that neither kind can use up every round. */
   #isForwardedFirst = false;
   #forwardedBatches: ForwardedBatch[] = [];
   #forwardedBytes = 0;
@@ -85,11 +89,9 @@ export class Proposals {
     commands: Commands,
     backlog: Backlog,
     beforeAppend: BeforeAppend,
-    slow: SlowCommands | null = null,
-    serviceRounds: ServiceRounds | null = null,
+    rounds: Rounds,
   ) {
-    this.#serviceRounds = serviceRounds;
-    this.#slowCommands = slow;
+    this.#rounds = rounds;
     this.#context = context;
     this.#commands = commands;
     this.#backlog = backlog;
@@ -119,7 +121,7 @@ export class Proposals {
     this.#lastAcceptedTerm = term;
     let bytes = 0;
     for (const envelope of envelopes) bytes += envelope.length + OVERHEAD_BYTES;
-    const unprepared = envelopes.some((envelope) => this.#slowCommands?.rounds.needsPreparation(envelope));
+    const unprepared = envelopes.some((envelope) => this.#rounds.needsPreparation(envelope));
     this.#forwardedBatches.push({
       sender: from,
       from,
@@ -160,18 +162,19 @@ export class Proposals {
   /** Called at the end of each event loop turn. `busy` is true while commands must wait, as when a batch is being written. */
   endTurn(busy: boolean): void {
     this.#replySender.retryUnsent();
-    // Computing the capacity reads the clock, and the result matters only to parked commands.
-    this.#slowCommands?.endTurn(
-      busy || (!this.#slowCommands.parked.isEmpty && !hasCapacity(this.#backlog.capacity)),
-      this.#watchQueuedCommands,
-    );
-    if (this.#context.consensus.leads && !busy && !this.#slowCommands?.holdsLog) this.#propose();
+    this.#rounds.endTurn(busy, this.#queued);
+    if (this.#context.consensus.leads && !busy && !this.#rounds.holdsLog) this.#propose();
   }
 
-  readonly #watchQueuedCommands: WatchQueuedCommands = () => {
-    const [own, foreign] = [this.#commands.newestRequestNumber, this.#lastBatchSerial];
-    return () =>
-      !this.#commands.hasQueued(own) && !this.#forwardedBatches.some(({ serial }) => serial <= foreign);
+  readonly #queued: QueuedCommands = {
+    isEmpty: () => this.#commands.queued === 0 && this.#forwardedBatches.length === 0,
+    hasUnprepared: () =>
+      this.#commands.hasUnprepared || this.#forwardedBatches.some((item) => item.unprepared),
+    watch: () => {
+      const [own, foreign] = [this.#commands.newestRequestNumber, this.#lastBatchSerial];
+      return () =>
+        !this.#commands.hasQueued(own) && !this.#forwardedBatches.some(({ serial }) => serial <= foreign);
+    },
   };
 
   #propose(): void {
@@ -180,40 +183,41 @@ export class Proposals {
       this.#backlog.setFull(this.#commands.queued > 0);
       return;
     }
-    const parked = this.#slowCommands?.parked;
-    const rounds = this.#serviceRounds ?? this.#slowCommands?.rounds;
-    let round = parked?.isEmpty === false ? PLAIN_ROUND : null;
-    if (rounds !== undefined && this.#needsRound()) {
-      round = rounds.open(capacity);
-      if (round === null) return;
-    }
+    const round = this.#rounds.open(capacity, this.#queued);
+    if (round === null) return;
+    const proposal = this.#collect(round, capacity);
+    if (proposal.drafts.length === 0) round.end('empty');
+    else this.#append(round, proposal);
+  }
+
+  /** Offers the queued commands to the round. */
+  #collect(round: Round, capacity: Capacity): Proposal {
     const drafts: EntryDraft[] = [];
-    if (round !== null) parked?.drain(drafts, round, capacity);
-    const takesMore = !this.#slowCommands?.isFull;
+    const takesNew = round.begin(drafts);
     // Leave half of the capacity for forwarded commands.
     const share = this.#forwardedBatches.length > 0 ? Math.ceil(capacity.entries / 2) : capacity.entries;
-    this.#isForwardedFirst = round === null ? false : !this.#isForwardedFirst;
-    let pieces =
-      takesMore && this.#isForwardedFirst ? this.#takeForwarded(drafts, capacity.entries, round) : [];
+    this.#isForwardedFirst = !round.takesAll && !this.#isForwardedFirst;
+    let slices =
+      takesNew && this.#isForwardedFirst ? this.#takeForwarded(drafts, capacity.entries, round) : [];
     const ownAt = drafts.length;
-    let own = takesMore ? this.#takeOwn(drafts, share, capacity.bytes, round) : [];
-    if (takesMore && !this.#isForwardedFirst) pieces = this.#takeForwarded(drafts, capacity.entries, round);
-    if (round?.rewrite !== undefined) {
-      round.rewrite(drafts);
+    let own = takesNew ? this.#takeOwn(drafts, share, capacity.bytes, round) : [];
+    if (takesNew && !this.#isForwardedFirst) slices = this.#takeForwarded(drafts, capacity.entries, round);
+    const offered = drafts.length;
+    round.finish(drafts);
+    if (drafts.length < offered) {
       own = this.#keepOwn(own, drafts.length - ownAt);
-      pieces = this.#keepForwarded(pieces, drafts.length);
+      slices = this.#keepForwarded(slices, drafts.length);
     }
-    round?.close();
-    if (drafts.length === 0) {
-      // A parked command may have turned out to be slow.
-      if (parked?.endProposal(true)) this.#context.wake();
-      return;
-    }
-    const foreign = pieces.map(({ item }) => item);
+    return { drafts, own, ownAt, slices };
+  }
+
+  /** Appends the drafts and reports their indexes to the senders, or requeues the commands if the engine refuses. */
+  #append(round: Round, { drafts, own, ownAt, slices }: Proposal): void {
+    const foreign = slices.map(({ item }) => item);
     const writers = foreign.flatMap(({ from }) => (from === null ? [] : [from]));
-    const entries = this.#context.propose(drafts, writers, round?.position);
+    const entries = this.#context.propose(drafts, writers, round.position);
     const head = entries?.[0];
-    parked?.endProposal(head !== undefined);
+    round.end(head === undefined ? 'refused' : 'appended');
     if (head === undefined) {
       this.#commands.requeue(own);
       // A leader refuses proposals during a leadership transfer, so keep the forwarded commands until the transfer has ended.
@@ -224,22 +228,13 @@ export class Proposals {
     this.#backlog.recordProposed(entries ?? []);
     this.#backlog.recordAppended(own.length);
     this.#commands.recordAppended(own, (head.index + ownAt) as Index, head.term);
-    for (const { item, at, end } of pieces) {
+    for (const { item, at, end } of slices) {
       if (item.appendedCount === 0) item.first = (head.index + at) as Index;
       item.appendedCount = end;
       const { from, term, id, first, envelopes } = item;
       if (end < envelopes.length) this.#requeue([item]);
       else if (from !== null) this.#replySender.sendOrQueue(from, { term, id, first });
     }
-  }
-
-  #needsRound(): boolean {
-    if (this.#serviceRounds !== null) return this.#commands.queued > 0 || this.#forwardedBatches.length > 0;
-    return (
-      this.#commands.hasUnprepared ||
-      this.#slowCommands?.parked.hasReleased ||
-      this.#forwardedBatches.some((item) => item.unprepared)
-    );
   }
 
   /** Returns the first requests, which have `entries` drafts together, and requeues the others. */
@@ -258,50 +253,38 @@ export class Proposals {
    * Shortens the slices to the first `entries` drafts of the proposal, and requeues the batches that have no draft left. A shortened batch
    * is requeued after the proposal, and so ends up in front of them.
    */
-  #keepForwarded(pieces: readonly BatchSlice[], entries: number): BatchSlice[] {
-    this.#requeue(pieces.filter(({ at }) => at >= entries).map(({ item }) => item));
-    return pieces
+  #keepForwarded(slices: readonly BatchSlice[], entries: number): BatchSlice[] {
+    this.#requeue(slices.filter(({ at }) => at >= entries).map(({ item }) => item));
+    return slices
       .filter(({ at }) => at < entries)
       .map(({ item, at, end }) => ({ item, at, end: Math.min(end, item.appendedCount + entries - at) }));
   }
 
-  #takeOwn(
-    drafts: EntryDraft[],
-    entries: number,
-    bytes: number,
-    round: PreparedRound | null,
-  ): readonly Request[] {
-    const maxEntries = Math.min(round === null ? MAX_BATCH_ENTRIES : MAX_ROUND_ENTRIES, entries);
+  #takeOwn(drafts: EntryDraft[], entries: number, bytes: number, round: Round): readonly Request[] {
+    const maxEntries = Math.min(round.takesAll ? MAX_BATCH_ENTRIES : MAX_ROUND_ENTRIES, entries);
     const own = this.#commands.dequeue(maxEntries, Math.min(MAX_BATCH_BYTES, bytes));
     this.#backlog.setFull(this.#commands.queued > 0);
     for (const [at, request] of own.entries()) {
-      const refusal = this.#addAllDraftsOrNone(round === null ? drafts : [], request.envelopes, null);
-      // The sequence number of a refused request must still be consumed.
-      if (refusal !== null) this.#commands.refuse(request, refusal.error);
-      if (round === null && refusal !== null)
-        drafts.push(...request.envelopes.map((payload) => ({ kind: EntryKind.command, payload })));
-      if (round === null || this.#addDrafts(drafts, request.envelopes, 0, round) === request.envelopes.length)
-        continue;
+      const checked = this.#check(request.envelopes, null);
+      // The sequence number of a refused request must still be consumed, so the request gets other envelopes.
+      if (!Array.isArray(checked)) this.#commands.refuse(request, checked.error);
+      const envelopes = Array.isArray(checked) ? checked : request.envelopes;
+      if (addDrafts(round, drafts, envelopes, 0) === envelopes.length) continue;
       this.#commands.requeue(own.slice(at));
       return own.slice(0, at);
     }
     return own;
   }
 
-  /** Adds drafts for all of the envelopes, or for none. @returns the error and the position, from 1, of an envelope that was rejected. */
-  #addAllDraftsOrNone(
-    drafts: EntryDraft[],
-    envelopes: readonly Uint8Array[],
-    from: MemberKey | null,
-  ): { readonly error: SmaltiError; readonly position: number } | null {
-    const { length } = drafts;
+  /** Returns the envelopes to append, unless one of them is rejected. */
+  #check(envelopes: readonly Uint8Array[], from: MemberKey | null): Uint8Array[] | Rejection {
+    let position = 0;
     try {
-      for (const envelope of envelopes)
-        drafts.push({ kind: EntryKind.command, payload: this.#beforeAppend(envelope, from) });
-      return null;
+      return envelopes.map((envelope) => {
+        position += 1;
+        return this.#beforeAppend(envelope, from);
+      });
     } catch (error) {
-      const position = drafts.length - length + 1;
-      drafts.length = length;
       return { error: error as SmaltiError, position };
     }
   }
@@ -310,7 +293,7 @@ export class Proposals {
    * Takes queued forwarded batches up to `capacity`, but at least one, because a single batch may exceed the whole capacity. Only the last
    * batch can be taken in part.
    */
-  #takeForwarded(drafts: EntryDraft[], capacity: number, round: PreparedRound | null): BatchSlice[] {
+  #takeForwarded(drafts: EntryDraft[], capacity: number, round: Round): BatchSlice[] {
     const taken: BatchSlice[] = [];
     let bytes = 0;
     const max = Math.min(2 * MAX_BATCH_ENTRIES, capacity);
@@ -321,11 +304,8 @@ export class Proposals {
       const item = this.#forwardedBatches.shift() as ForwardedBatch;
       this.#forwardedBytes -= item.bytes;
       const at = drafts.length;
-      if (item.appendedCount === 0 && !this.#accept(round === null ? drafts : [], item)) continue;
-      const end =
-        round === null
-          ? item.envelopes.length
-          : this.#addDrafts(drafts, item.envelopes, item.appendedCount, round);
+      if (item.appendedCount === 0 && !this.#accept(item)) continue;
+      const end = addDrafts(round, drafts, item.envelopes, item.appendedCount);
       if (end === item.appendedCount) this.#requeue([item]);
       else taken.push({ item, at, end });
       if (end < item.envelopes.length) break;
@@ -334,38 +314,20 @@ export class Proposals {
     return taken;
   }
 
-  /**
-   * Adds draft entries for the envelopes from `start` on, until the preparation round defers an envelope. Returns the position of the
-   * first envelope that was not added.
-   */
-  #addDrafts(
-    drafts: EntryDraft[],
-    envelopes: readonly Uint8Array[],
-    start: number,
-    round: PreparedRound,
-  ): number {
-    const parked = this.#slowCommands?.parked;
-    for (let at = start; at < envelopes.length; at++) {
-      const payload = envelopes[at] as Uint8Array;
-      const draft =
-        parked === undefined ? { kind: EntryKind.command, payload } : parked.draftOrPark(payload, round);
-      if (draft === null) return at;
-      drafts.push(draft);
-    }
-    return envelopes.length;
-  }
-
-  /** Adds the drafts of a forwarded batch, or refuses the batch and returns false. */
-  #accept(drafts: EntryDraft[], item: ForwardedBatch): boolean {
+  /** Checks a forwarded batch. Returns false if the batch was refused. */
+  #accept(item: ForwardedBatch): boolean {
     if (item.term !== this.#context.consensus.term) {
       this.#refuse(item);
       return false;
     }
-    const refusal = this.#addAllDraftsOrNone(drafts, item.envelopes, item.sender);
-    if (refusal === null) return true;
-    const reason = refusal.error.message.slice(0, MAX_REASON_LENGTH);
+    const checked = this.#check(item.envelopes, item.sender);
+    if (Array.isArray(checked)) {
+      item.envelopes = checked;
+      return true;
+    }
+    const reason = checked.error.message.slice(0, MAX_REASON_LENGTH);
     this.#context.note('warn', `refuses what ${item.sender} has forwarded: ${reason}`);
-    this.#refuse(item, { rejected: refusal.position, reason });
+    this.#refuse(item, { rejected: checked.position, reason });
     // The sender resends its later batches too, so none of them may stay in the queue.
     const follows = ({ sender, from }: ForwardedBatch): boolean =>
       /* mark: later-forwards */ sender === item.sender && from === item.from;
@@ -400,6 +362,14 @@ export class Proposals {
   }
 }
 
-function hasCapacity({ entries, bytes }: Capacity): boolean {
-  return entries > 0 && bytes > 0;
+/** Offers the envelopes from `start` on to the round. Returns the position of the first one that it has not taken. */
+function addDrafts(
+  round: Round,
+  drafts: EntryDraft[],
+  envelopes: readonly Uint8Array[],
+  start: number,
+): number {
+  let at = start;
+  while (at < envelopes.length && round.add(drafts, envelopes[at] as Uint8Array)) at += 1;
+  return at;
 }

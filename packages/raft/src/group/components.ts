@@ -10,8 +10,7 @@ import type { Commands } from '../calls/commands.ts';
 import type { Forwarding } from '../calls/forwarding.ts';
 import type { Proposals } from '../calls/proposals.ts';
 import type { Reads } from '../calls/reads.ts';
-import type { ServiceRounds } from '../calls/service-rounds.ts';
-import type { SlowCommands } from '../calls/slow-commands.ts';
+import type { Rounds } from '../calls/rounds/rounds.ts';
 import type { SyncChannels } from '../catch-up/sync-channel.ts';
 import type { SyncHost } from '../catch-up/sync-host.ts';
 import type { Checkpointer } from '../checkpoints/checkpointer.ts';
@@ -86,9 +85,8 @@ export interface GroupComponents extends GroupContext {
   ageMs(): number | null;
   /** Resends the commands that were sent to the previous leader, because they may be lost. */
   leaderLost(): void;
-  readonly slowCommands: Pick<SlowCommands, 'holdsLog' | 'close'> | null;
+  readonly rounds: Pick<Rounds, 'holdsLog' | 'close'>;
   /** Null unless the state machine is a service. */
-  readonly serviceRounds: Pick<ServiceRounds, 'close'> | null;
   readonly serviceLeadership: { update(): void } | null;
   /** Retries the forwarded commands and reads that were held back. */
   retryHeldCalls(): void;

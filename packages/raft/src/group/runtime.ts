@@ -40,11 +40,11 @@ import { rejectUndecodable } from '../calls/before-append.ts';
 import { CallMetrics } from '../calls/call-metrics.ts';
 import { Commands } from '../calls/commands.ts';
 import { Forwarding } from '../calls/forwarding.ts';
-import { PreparedRounds } from '../calls/prepared-round.ts';
 import { Proposals } from '../calls/proposals.ts';
 import { Reads } from '../calls/reads.ts';
-import { ServiceRounds } from '../calls/service-rounds.ts';
-import { SlowCommands } from '../calls/slow-commands.ts';
+import { PLAIN_ROUNDS, type Rounds } from '../calls/rounds/rounds.ts';
+import { ScriptRounds } from '../calls/rounds/script-rounds.ts';
+import { ServiceRounds } from '../calls/rounds/service-rounds.ts';
 import { SyncChannels } from '../catch-up/sync-channel.ts';
 import { SyncHost } from '../catch-up/sync-host.ts';
 import { genesisEntryOf, type Restored, readLastStamp } from '../checkpoints/restore.ts';
@@ -111,8 +111,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
   readonly reads: Reads;
   readonly forwarding: Forwarding;
   readonly proposals: Proposals;
-  readonly slowCommands: SlowCommands | null;
-  readonly serviceRounds: ServiceRounds | null;
+  readonly rounds: Rounds;
   readonly serviceLeadership: ServiceLeadership | null;
   readonly shutdown = new Shutdown(this);
   transportGroup: TransportGroup | null = null;
@@ -166,7 +165,6 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
     const service = serviceOf(machine.inner);
     service?.attach(createServiceHost(this));
     this.service = service;
-    this.serviceRounds = service === undefined ? null : new ServiceRounds(this, service);
     this.serviceLeadership = service === undefined ? null : new ServiceLeadership(this, service);
     const preparation =
       service === undefined
@@ -178,16 +176,13 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
     this.commands = new Commands(options.boot, this, this.admission, preparation);
     this.reads = new Reads(this, this.admission, (id) => this.replica?.read(id));
     this.forwarding = new Forwarding(this, this.commands, this.backlog, this.retry);
-    const { preparer } = options;
-    this.slowCommands =
-      preparer === undefined ? null : new SlowCommands(this, new PreparedRounds(this, preparer));
+    this.rounds = this.#chooseRounds();
     this.proposals = new Proposals(
       this,
       this.commands,
       this.backlog,
       rejectUndecodable(machine),
-      this.slowCommands,
-      this.serviceRounds,
+      this.rounds,
     );
     this.membership = new Membership(options, this, {
       bonds: this.bonds,
@@ -217,6 +212,12 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
       begin: (genesisEntry) => this.#readStampAndStart(genesisEntry),
       isEnded: () => this.health.isEnded,
     });
+  }
+
+  #chooseRounds(): Rounds {
+    const { preparer } = this.options;
+    if (this.service !== undefined) return new ServiceRounds(this, this.service);
+    return preparer === undefined ? PLAIN_ROUNDS : new ScriptRounds(this, preparer);
   }
 
   /** Starts the group. Called once, after the log is opened. @throws SmaltiError if the log is invalid or belongs to another cluster. */
@@ -287,7 +288,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
     writers?: readonly MemberKey[],
     position?: ProposalPosition,
   ): readonly Entry[] | null {
-    if (/* mark: log-is-held */ this.slowCommands?.holdsLog) return null;
+    if (/* mark: log-is-held */ this.rounds.holdsLog) return null;
     return this.replica?.driver.propose(drafts, writers, position) ?? null;
   }
 

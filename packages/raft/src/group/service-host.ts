@@ -1,5 +1,5 @@
 import { type AnyCheckedMachine, PluginMismatch } from '@smalti/core';
-import { isMarkedAsService, type ServiceHooks, type ServiceHost, serviceOf } from '@smalti/core/internal';
+import { isMarkedAsService, type ServiceHost, serviceOf, type TaskHooks } from '@smalti/core/internal';
 import { Handle, type HandlePort } from '../calls/handle.ts';
 import { prepareLimitMs } from '../engine/timing.ts';
 import type { GroupComponents } from './components.ts';
@@ -44,10 +44,10 @@ type ServiceGroup = GroupComponents & HandlePort<unknown, unknown, unknown>;
 /** Lets a service run its scheduled tasks while this node leads and is online. */
 export class ServiceLeadership {
   readonly #group: ServiceGroup;
-  readonly #service: ServiceHooks;
+  readonly #service: TaskHooks;
   #current: { readonly term: number; readonly controller: AbortController } | null = null;
 
-  constructor(group: ServiceGroup, service: ServiceHooks) {
+  constructor(group: ServiceGroup, service: TaskHooks) {
     this.#group = group;
     this.#service = service;
   }

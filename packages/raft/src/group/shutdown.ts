@@ -178,7 +178,6 @@ export class Shutdown implements GroupShutdown {
     commands.failAll(explain);
     reads.close();
     commands.close();
-    this.#group.slowCommands?.close();
-    this.#group.serviceRounds?.close();
+    this.#group.rounds.close();
   }
 }

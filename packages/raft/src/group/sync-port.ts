@@ -54,10 +54,10 @@ export function createSyncPort(group: GroupComponents, replica: ReplicaComponent
       if (bond !== undefined)
         wire.sendControl(bond, { type: 'sync-offers', offers, ask, ...(codecs && { codecs }) });
     },
-    holdsLog: () => group.slowCommands?.holdsLog === true,
+    holdsLog: () => group.rounds.holdsLog,
     propose: (drafts) => void group.propose(drafts),
     commandDraft: (command) => {
-      if (group.serviceRounds !== null) throw unsupportedByService('feedCommand');
+      if (group.serviceLeadership !== null) throw unsupportedByService('feedCommand');
       const payload = commands.encodeUntracked(machine.commands.encode(command));
       return { kind: EntryKind.command, payload };
     },

@@ -21,6 +21,7 @@ import { Forwarding } from '../../src/calls/forwarding.ts';
 import { HandleCalls } from '../../src/calls/handle-calls.ts';
 import { Proposals } from '../../src/calls/proposals.ts';
 import type { Settle } from '../../src/calls/request.ts';
+import { PLAIN_ROUNDS } from '../../src/calls/rounds/rounds.ts';
 import { UNINITIALIZED_CONSENSUS } from '../../src/context/context.ts';
 
 const TERM = 5 as Term;
@@ -86,7 +87,7 @@ function createHarness(given: Partial<Limits> = {}, beforeAppend: BeforeAppend =
   const commands = new Commands('00'.repeat(8), follower, new Admission(clock, limits, waiting));
   const forwarding = new Forwarding(follower, commands, waiting, { schedule: () => {} });
   const own = new Commands('11'.repeat(8), leader, new Admission(clock, limits, idle));
-  const proposals = new Proposals(leader, own, backlog, beforeAppend);
+  const proposals = new Proposals(leader, own, backlog, beforeAppend, PLAIN_ROUNDS);
   const calls = new HandleCalls();
   /** Delivers the next forwarded command to the leader, which has capacity for `bytes`. */
   const arrive = (bytes = 1_000_000): void => {

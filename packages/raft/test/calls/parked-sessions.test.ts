@@ -2,8 +2,8 @@ import { EntryKind } from '@smalti/core';
 import { sessionKeyAt } from '@smalti/core/client-session';
 import { type EntryDraft, encodeEnvelope } from '@smalti/core/internal';
 import { expect, it } from 'vitest';
-import { ParkedSessions } from '../../src/calls/parked-sessions.ts';
-import { PLAIN_ROUND } from '../../src/calls/prepared-round.ts';
+import { ParkedSessions } from '../../src/calls/rounds/parked-sessions.ts';
+import { UNPREPARED_ROUND } from '../../src/calls/rounds/prepared-round.ts';
 
 const CAPACITY = { entries: 100, bytes: 1e6 };
 
@@ -24,14 +24,14 @@ function withSlowCommand() {
     () => 0,
     (payload) => payload === slow,
   );
-  expect(parked.draftOrPark(slow, PLAIN_ROUND)?.kind).toBe(EntryKind.empty);
+  expect(parked.draftOrPark(slow, UNPREPARED_ROUND)?.kind).toBe(EntryKind.empty);
   parked.endProposal(true);
   return parked;
 }
 
 function drained(parked: ParkedSessions, capacity = CAPACITY, isAppended = true) {
   const drafts: EntryDraft[] = [];
-  parked.drain(drafts, PLAIN_ROUND, capacity);
+  parked.drain(drafts, UNPREPARED_ROUND, capacity);
   parked.endProposal(isAppended);
   return drafts.map(({ payload }) => payload);
 }
@@ -39,7 +39,7 @@ function drained(parked: ParkedSessions, capacity = CAPACITY, isAppended = true)
 it('parks only the session of a slow command, and releases it in order', () => {
   const parked = withSlowCommand();
   const kinds = [envelope(1, 2), envelope(2, 1), envelope(1, 3)].map(
-    (each) => parked.draftOrPark(each, PLAIN_ROUND)?.kind,
+    (each) => parked.draftOrPark(each, UNPREPARED_ROUND)?.kind,
   );
   expect(kinds).toEqual([EntryKind.empty, EntryKind.command, EntryKind.empty]);
   expect(drained(parked)).toEqual([]);
@@ -50,10 +50,10 @@ it('parks only the session of a slow command, and releases it in order', () => {
 
 it('forgets what a refused proposal has parked, and keeps what it has drained', () => {
   const parked = withSlowCommand();
-  parked.draftOrPark(envelope(1, 2), PLAIN_ROUND);
+  parked.draftOrPark(envelope(1, 2), UNPREPARED_ROUND);
   parked.endProposal(true);
   // The sender takes this one back, and may report that it was not applied.
-  parked.draftOrPark(envelope(1, 3), PLAIN_ROUND);
+  parked.draftOrPark(envelope(1, 3), UNPREPARED_ROUND);
   parked.endProposal(false);
   parked.removeSlow();
   expect(drained(parked, CAPACITY, false)).toEqual([envelope(1, 2)]);
@@ -64,7 +64,7 @@ it('forgets what a refused proposal has parked, and keeps what it has drained', 
 it('never ends a proposal within an atomic run', () => {
   const parked = withSlowCommand();
   const run = [0, 1, 2].map((part) => envelope(1, 2, part, 3));
-  for (const each of [...run, envelope(1, 3)]) parked.draftOrPark(each, PLAIN_ROUND);
+  for (const each of [...run, envelope(1, 3)]) parked.draftOrPark(each, UNPREPARED_ROUND);
   parked.endProposal(true);
   parked.removeSlow();
   expect(drained(parked, { ...CAPACITY, entries: 1 })).toEqual(run);

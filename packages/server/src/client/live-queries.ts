@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { SmaltiError } from '@smalti/core';
-import { type DefinedCall, type ServiceHooks, ServiceReason, type TrackedQuery } from '@smalti/core/internal';
+import { type DefinedCall, type QueryHooks, ServiceReason, type TrackedQuery } from '@smalti/core/internal';
 import { valueCodec } from '@smalti/machine/internal';
 import type { Tenant } from '../shares/tenant.ts';
 import { isNodeFault, toCallError } from './call-codec.ts';
@@ -21,7 +21,7 @@ interface LiveQuery {
 }
 
 interface LiveQueriesDeps {
-  readonly service: ServiceHooks;
+  readonly service: QueryHooks;
   readonly group: ClientContext['group'];
   readonly outbox: Outbox;
   readonly tenant: Tenant;

@@ -1,9 +1,9 @@
-import type { ServiceHooks } from '@smalti/core/internal';
+import type { QueryHooks } from '@smalti/core/internal';
 import { Fifo } from '@smalti/keyspace';
 import type { Tenant } from '../shares/tenant.ts';
 
 /** The service reports the result of a query and the position of the state that it read, or an error. */
-export type ServiceOutcome = Parameters<Parameters<ServiceHooks['ask']>[1]>[0];
+export type ServiceOutcome = Parameters<Parameters<QueryHooks['ask']>[1]>[0];
 
 /**
  * Passes the queries of one connection to a service, which limits their time, and charges that time to the ticket.
@@ -12,12 +12,12 @@ export type ServiceOutcome = Parameters<Parameters<ServiceHooks['ask']>[1]>[0];
  * Otherwise a client that lost its connection between the two would repeat the query, and not notice that it saw the write.
  */
 export class ServiceQueries {
-  readonly #service: Pick<ServiceHooks, 'ask'>;
+  readonly #service: Pick<QueryHooks, 'ask'>;
   readonly #tenant: Pick<Tenant, 'spend'>;
   /** The unsent replies, in order. `send` is null until a query has run. */
   readonly #replies = new Fifo<{ send: (() => void) | null }>();
 
-  constructor(service: Pick<ServiceHooks, 'ask'>, tenant: Pick<Tenant, 'spend'>) {
+  constructor(service: Pick<QueryHooks, 'ask'>, tenant: Pick<Tenant, 'spend'>) {
     this.#service = service;
     this.#tenant = tenant;
   }

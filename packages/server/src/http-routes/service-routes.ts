@@ -2,7 +2,7 @@ import { type Cursor, RejectCommand, SmaltiError } from '@smalti/core';
 import {
   type DefinedCall,
   GuardedQuery,
-  type ServiceHooks,
+  type QueryHooks,
   ServiceReason,
   serviceOf,
 } from '@smalti/core/internal';
@@ -25,7 +25,7 @@ import { parseSequence } from './session-routes.ts';
 
 interface AcceptedCall {
   readonly context: Context<HttpEnv>;
-  readonly hooks: ServiceHooks;
+  readonly hooks: QueryHooks;
   readonly tenant: Tenant;
   readonly call: DefinedCall;
 }

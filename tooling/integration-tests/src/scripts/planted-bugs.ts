@@ -2,7 +2,7 @@ import { type Bug, bugsFor } from '@smalti/simulation/bug';
 import type { ScenarioName } from './scenarios.ts';
 
 const SCRIPT_RUN_FILE = 'packages/keyspace/src/machine/scripts/script-run.ts';
-const PREPARED_ROUND_FILE = 'packages/raft/src/calls/prepared-round.ts';
+const PREPARED_ROUND_FILE = 'packages/raft/src/calls/rounds/prepared-round.ts';
 
 const scenario = (name: ScenarioName) => async (seed: number) =>
   (await import('./scenarios.ts')).run(name, seed);
@@ -15,7 +15,7 @@ export const BUGS: readonly Bug[] = [
     {
       'run-before-the-log-is-applied': {
         what: 'Scripts run although a command in the log is not applied',
-        file: 'packages/raft/src/calls/log-end-fork.ts',
+        file: 'packages/raft/src/calls/rounds/log-end-fork.ts',
         find: 'kind === command || ',
         replace: '',
         symptom: /the fork differs|two commands counted|was not run/,
@@ -202,7 +202,7 @@ export const BUGS: readonly Bug[] = [
   ...bugsFor(scenario('a slow script runs behind a tick that is not applied yet'), /the fork differs/, {
     'slow-script-skips-ticks': {
       what: 'A slow script runs without the ticks that are in the log, but not applied',
-      file: 'packages/raft/src/calls/slow-commands.ts',
+      file: 'packages/raft/src/calls/rounds/slow-commands.ts',
       find: 'fork.applyTicks();',
       replace: '',
     },

@@ -2,7 +2,7 @@
 import type { ApplyContext } from '../../contracts/machine/state-machine.ts';
 import { silentLogger } from '../../ports/logger.ts';
 import { ORIGIN } from '../../vocabulary/cursor.ts';
-import type { ServiceHooks, ServiceHost } from './service-hooks.ts';
+import type { RoundHooks, ServiceHost } from './service-hooks.ts';
 
 /** Returns a host with the default limits of a node, and with unlimited memory. */
 export function loneHost(
@@ -22,7 +22,7 @@ export function loneHost(
 }
 
 /** Runs one encoded call, and returns the command to apply. A call that exceeds the time limit takes more than one round. */
-export function prepareAlone(service: ServiceHooks, command: Uint8Array, context: ApplyContext): Uint8Array {
+export function prepareAlone(service: RoundHooks, command: Uint8Array, context: ApplyContext): Uint8Array {
   const call = { command, context, mayRun: true };
   for (;;) {
     const [prepared] = service.prepare([call], Number.POSITIVE_INFINITY);

@@ -79,7 +79,7 @@ export interface Leadership {
   /** Returns the group time. */
   time(): number;
   execute(command: unknown): Promise<{ readonly result: unknown }>;
-  /** Receives {@link ServiceHooks.nextTaskAt} whenever no task is due or in flight. */
+  /** Receives {@link TaskHooks.nextTaskAt} whenever no task is due or in flight. */
   onIdle?(nextAt: number): void;
 }
 
@@ -134,14 +134,20 @@ type TaskFacts = ServiceStats['failedTasks'][number] & {
   readonly dueAt: number;
 };
 
-/** Raft and the servers call a replica of a service through these hooks. */
-export interface ServiceHooks {
-  /** True if the log carries writes at this node's active version. */
-  readonly logsWrites: boolean;
+/** The node that holds a replica sets it up and observes it through these hooks. */
+export interface HostHooks {
   /** Must be called before any other method. A later call replaces the host. */
   attach(host: ServiceHost): void;
   /** Replaces the host's `freeBytes` with a more recent measure. */
   limitMemory(freeBytes: ServiceHost['freeBytes']): void;
+  /** Reads the local state. By default, it lists no failed task. @throws like the host's `checkReads`. */
+  stats(maxFailedTasks?: number): ServiceStats;
+}
+
+/** Handles and servers pass each call through these hooks before they send it. */
+export interface SenderHooks {
+  /** True if the log carries writes at this node's active version. */
+  readonly logsWrites: boolean;
   /**
    * Replaces whatever a decoded call claims about its origin. It runs no schema.
    * @param given the input before the client's schema, if the client has sent it.
@@ -155,10 +161,42 @@ export interface ServiceHooks {
   ): DefinedCall;
   /** Returns a command in the form that every possible leader reads. @throws SmaltiError if it has no such form. */
   outgoing(command: unknown): unknown;
+}
+
+/** The rounds of a leader run commands through these hooks. */
+export interface RoundHooks extends Pick<SenderHooks, 'logsWrites'> {
   /** Returns the {@link CallOrigin.sentAtIndex} of an encoded command, or 0 if it has none. */
   sentAtIndex(command: Uint8Array): number;
   /** Logs the name of an encoded command that reaches no further leader, because it may have ended the previous ones. */
   reportAbandoned(command: Uint8Array): void;
+  /** Returns how long no handler may start, in milliseconds, so that the node recovers from a long run. */
+  pauseMs(): number;
+  /**
+   * Runs the first calls on a copy of the state, and returns the encoded commands to log for them. The others wait for a later round, and
+   * the first of those has `mayRun`. No call starts once the commands have `maxBytes`.
+   */
+  prepare(calls: readonly RoundCall[], maxBytes: number): readonly Uint8Array[];
+}
+
+/** Handles and servers run queries and live queries through these hooks. */
+export interface QueryHooks {
+  /**
+   * Opens a live query. `onStale` is called at most once after each run, while the state is changing, so it may only schedule work.
+   * If `ask` reports an error whose `details.reason` is `not-run`, the query is only deferred, and `onStale` follows.
+   */
+  track(query: DefinedCall, onStale: () => void): TrackedQuery;
+  /** Runs a query on the current state, within the time limit. `done` is called later, once, with a copy of the result and the running time. */
+  ask(
+    query: unknown,
+    done: (
+      outcome: { readonly result: unknown; readonly at: Cursor } | { readonly error: unknown },
+      ms: number,
+    ) => void,
+  ): void;
+}
+
+/** The leader runs scheduled tasks, and operators manage them, through these hooks. */
+export interface TaskHooks {
   /** Runs the scheduled tasks until the signal aborts. The node must have applied an entry of its own term. */
   lead(leadership: Leadership): void;
   /** Leader only: returns the group time at which the next task is due, infinity if there is none, or 0 while one is in flight. */
@@ -175,29 +213,10 @@ export interface ServiceHooks {
     }): Promise<readonly TaskFacts[]>;
     retry(key: string): Promise<boolean>;
   };
-  /** Reads the local state. By default, it lists no failed task. @throws like the host's `checkReads`. */
-  stats(maxFailedTasks?: number): ServiceStats;
-  /** Returns how long no handler may start, in milliseconds, so that the node recovers from a long run. */
-  pauseMs(): number;
-  /**
-   * Runs the first calls on a copy of the state, and returns the encoded commands to log for them. The others wait for a later round, and
-   * the first of those has `mayRun`. No call starts once the commands have `maxBytes`.
-   */
-  prepare(calls: readonly RoundCall[], maxBytes: number): readonly Uint8Array[];
-  /**
-   * Opens a live query. `onStale` is called at most once after each run, while the state is changing, so it may only schedule work.
-   * If `ask` reports an error whose `details.reason` is `not-run`, the query is only deferred, and `onStale` follows.
-   */
-  track(query: DefinedCall, onStale: () => void): TrackedQuery;
-  /** Runs a query on the current state, within the time limit. `done` is called later, once, with a copy of the result and the running time. */
-  ask(
-    query: unknown,
-    done: (
-      outcome: { readonly result: unknown; readonly at: Cursor } | { readonly error: unknown },
-      ms: number,
-    ) => void,
-  ): void;
 }
+
+/** A replica of a service has all hooks. Each user depends only on its own part. */
+export type ServiceHooks = HostHooks & SenderHooks & RoundHooks & QueryHooks & TaskHooks;
 
 /** Returns undefined unless the machine is a replica of a service. */
 export function serviceOf(machine: object): ServiceHooks | undefined {

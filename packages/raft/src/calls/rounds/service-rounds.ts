@@ -4,16 +4,17 @@ import {
   type EntryDraft,
   encodeEnvelope,
   type RoundCall,
-  type ServiceHooks,
+  type RoundHooks,
 } from '@smalti/core/internal';
-import { MAX_BATCH_BYTES } from '../api/defaults.ts';
-import type { ProposalPosition } from '../engine/io.ts';
-import type { RunPart } from '../machine/run-assembly.ts';
-import type { Health } from '../status/health.ts';
-import type { Capacity } from './backlog.ts';
-import { ENVELOPE_BUFFER_BYTES, MAX_LOST_LEADERS } from './commands.ts';
+import { MAX_BATCH_BYTES } from '../../api/defaults.ts';
+import type { ProposalPosition } from '../../engine/io.ts';
+import type { RunPart } from '../../machine/run-assembly.ts';
+import type { Health } from '../../status/health.ts';
+import type { Capacity } from '../backlog.ts';
+import { ENVELOPE_BUFFER_BYTES, MAX_LOST_LEADERS } from '../commands.ts';
 import { type ForkedReplica, reserveLogEnd } from './log-end-fork.ts';
-import { PLAIN_ROUND, type PreparedRound, type RoundDeps } from './prepared-round.ts';
+import type { RoundDeps } from './prepared-round.ts';
+import { PLAIN_ROUND, type QueuedCommands, type Round, type Rounds } from './rounds.ts';
 
 interface ServiceRoundDeps extends Pick<RoundDeps, 'platform' | 'options' | 'replica' | 'wake'> {
   readonly health: Pick<Health, 'isReadable'>;
@@ -29,19 +30,26 @@ interface DraftedCall extends RoundCall {
  * Opens the rounds in which a leader runs the handlers of a service, and replaces each call with its writes. Every command of a service
  * passes a round, so the calls wait whenever no round can open.
  */
-export class ServiceRounds {
+export class ServiceRounds implements Rounds {
+  readonly holdsLog = false;
   readonly #deps: ServiceRoundDeps;
-  readonly #service: ServiceHooks;
+  readonly #service: RoundHooks;
   readonly #envelopeWriter = new ByteWriter(ENVELOPE_BUFFER_BYTES);
   #wakeTimer: Timer | null = null;
 
-  constructor(deps: ServiceRoundDeps, service: ServiceHooks) {
+  constructor(deps: ServiceRoundDeps, service: RoundHooks) {
     this.#deps = deps;
     this.#service = service;
   }
 
-  /** Returns null if the calls must wait. */
-  open(capacity: Capacity): PreparedRound | null {
+  needsPreparation(): boolean {
+    return true;
+  }
+
+  endTurn(): void {}
+
+  open(capacity: Capacity, queued: QueuedCommands): Round | null {
+    if (queued.isEmpty()) return PLAIN_ROUND;
     const { replica } = this.#deps;
     if (replica === null || !this.#isStateUsable(replica)) return null;
     // Later leaders count this one by its committed entry, even if its first handler ends the process.
@@ -52,14 +60,14 @@ export class ServiceRounds {
     }
     const position = reserveLogEnd(replica)?.position;
     if (position === undefined) return null;
-    const rewrite = (drafts: EntryDraft[]): void => {
+    const finish = (drafts: EntryDraft[]): void => {
       const calls = listCalls(replica, position, drafts, (command) => this.#abandons(replica, command));
       if (calls.length === 0) return;
       drafts.length = this.#replaceCalls(drafts, calls, this.#prepare(replica, calls, capacity));
       // Without a proposal, nothing else would start the next round.
       if (drafts.length === 0) this.#wakeAfterPause();
     };
-    return { ...PLAIN_ROUND, position, rewrite };
+    return { ...PLAIN_ROUND, takesAll: false, position, finish };
   }
 
   close(): void {

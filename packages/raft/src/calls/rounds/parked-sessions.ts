@@ -1,8 +1,8 @@
 import { EntryKind } from '@smalti/core';
 import type { SessionKey } from '@smalti/core/client-session';
 import { decodeEnvelope, type EntryDraft } from '@smalti/core/internal';
-import { MAX_BATCH_BYTES } from '../api/defaults.ts';
-import type { Capacity } from './backlog.ts';
+import { MAX_BATCH_BYTES } from '../../api/defaults.ts';
+import type { Capacity } from '../backlog.ts';
 import type { PreparedRound } from './prepared-round.ts';
 
 const EMPTY_DRAFT: EntryDraft = { kind: EntryKind.empty, payload: new Uint8Array(0) };

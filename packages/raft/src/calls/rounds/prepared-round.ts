@@ -2,17 +2,16 @@ import { type Codec, type Index, RejectCommand } from '@smalti/core';
 import {
   type CommandEnvelope,
   decodeEnvelope,
-  type EntryDraft,
   encodeEnvelope,
   type SessionCommand,
 } from '@smalti/core/internal';
-import { MAX_BATCH_BYTES } from '../api/defaults.ts';
-import type { CommandPreparer, PreparationLimits } from '../api/preparer.ts';
-import type { GroupContext } from '../context/context.ts';
-import type { RuntimeOptions } from '../context/runtime-options.ts';
-import type { ProposalPosition } from '../engine/io.ts';
-import { inlinePrepareLimitMs, prepareLimitMs } from '../engine/timing.ts';
-import type { Capacity } from './backlog.ts';
+import { MAX_BATCH_BYTES } from '../../api/defaults.ts';
+import type { CommandPreparer, PreparationLimits } from '../../api/preparer.ts';
+import type { GroupContext } from '../../context/context.ts';
+import type { RuntimeOptions } from '../../context/runtime-options.ts';
+import type { ProposalPosition } from '../../engine/io.ts';
+import { inlinePrepareLimitMs, prepareLimitMs } from '../../engine/timing.ts';
+import type { Capacity } from '../backlog.ts';
 import { type ForkedReplica, LogEndFork } from './log-end-fork.ts';
 
 /** A preparation round starts no further command after this many milliseconds, so that heartbeats are not delayed. */
@@ -80,9 +79,9 @@ export class PreparedRounds {
     if (deps.replica === null) return null;
     const { applier } = deps.replica;
     // If the state machine is stopped or paused, waiting for it would block every write.
-    if (applier.stopped || applier.paused) return PLAIN_ROUND;
+    if (applier.stopped || applier.paused) return UNPREPARED_ROUND;
     if (!this.preparer.isReady(() => deps.wake()))
-      return { ...PLAIN_ROUND, next: (payload) => (this.needsPreparation(payload) ? null : payload) };
+      return { ...UNPREPARED_ROUND, next: (payload) => (this.needsPreparation(payload) ? null : payload) };
     const fork = LogEndFork.open(deps.replica, this.preparer, this.limits);
     return fork && new ForkedRound(deps, this.preparer, fork, capacity);
   }
@@ -104,13 +103,11 @@ export interface PreparedRound {
   next(payload: Uint8Array): Uint8Array | null | 'slow';
   /** Records that the next entry of the proposal is empty. */
   skip(): void;
-  /** Replaces the collected drafts in place, and removes those at the end that must wait for a later round. */
-  rewrite?(drafts: EntryDraft[]): void;
   close(): void;
 }
 
 /** A round that appends every envelope unchanged. */
-export const PLAIN_ROUND: PreparedRound = { next: (payload) => payload, skip() {}, close() {} };
+export const UNPREPARED_ROUND: PreparedRound = { next: (payload) => payload, skip() {}, close() {} };
 
 /** Runs the commands of one proposal on a fork of the machine. */
 class ForkedRound implements PreparedRound {

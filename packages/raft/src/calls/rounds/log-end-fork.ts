@@ -1,11 +1,11 @@
 import { type ApplyContext, type Entry, EntryKind, type Index, payloadOf, type Term } from '@smalti/core';
 import type { SessionPreview } from '@smalti/core/client-session';
-import type { CommandPreparer, MachineFork, PreparationLimits } from '../api/preparer.ts';
-import type { Driver } from '../driver/driver.ts';
-import type { ProposalPosition } from '../engine/io.ts';
-import { decodeCalendarLead } from '../engine/time/calendar.ts';
-import { decodeTimeJump } from '../engine/time/time-jumps.ts';
-import type { Applier } from '../machine/applier.ts';
+import type { CommandPreparer, MachineFork, PreparationLimits } from '../../api/preparer.ts';
+import type { Driver } from '../../driver/driver.ts';
+import type { ProposalPosition } from '../../engine/io.ts';
+import { decodeCalendarLead } from '../../engine/time/calendar.ts';
+import { decodeTimeJump } from '../../engine/time/time-jumps.ts';
+import type { Applier } from '../../machine/applier.ts';
 
 /** The maximum bytes of unapplied entries that are examined. If there are more, the leader waits until they are applied. */
 const MAX_TAIL_BYTES = 16 * 1024;

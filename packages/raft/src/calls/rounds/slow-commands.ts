@@ -6,14 +6,15 @@ import {
   encodeEnvelope,
   type SessionCommand,
 } from '@smalti/core/internal';
-import { LARGE_COMMAND_FACTOR } from '../api/defaults.ts';
-import type { GroupContext } from '../context/context.ts';
-import type { ProposalPosition } from '../engine/io.ts';
-import { slowCommandLimitMs } from '../engine/timing.ts';
-import type { Backlog } from './backlog.ts';
+import { LARGE_COMMAND_FACTOR } from '../../api/defaults.ts';
+import type { GroupContext } from '../../context/context.ts';
+import type { ProposalPosition } from '../../engine/io.ts';
+import { slowCommandLimitMs } from '../../engine/timing.ts';
+import type { Backlog } from '../backlog.ts';
 import { type ForkedReplica, LogEndFork } from './log-end-fork.ts';
 import { type ParkedEnvelope, ParkedSessions } from './parked-sessions.ts';
 import { encodePrepared, type PreparedRounds, type RoundDeps } from './prepared-round.ts';
+import type { QueuedCommands } from './rounds.ts';
 
 /**
  * A slow command always takes this many entries, and is applied at the last. Its index is therefore known before it runs. Followers receive
@@ -35,9 +36,6 @@ export interface SlowDeps extends RoundDeps, Pick<GroupContext, 'consensus'> {
   readonly backlog: Pick<Backlog, 'recordProposed'>;
 }
 
-/** Returns a function that tells whether the commands that are queued now have all left their queues. */
-export type WatchQueuedCommands = () => () => boolean;
-
 /** The time during which the leader appends nothing but one slow command. */
 interface LogHold {
   readonly since: number;
@@ -53,7 +51,7 @@ interface LogHold {
  */
 export class SlowCommands {
   readonly parked: ParkedSessions;
-  readonly rounds: PreparedRounds;
+  readonly #rounds: PreparedRounds;
   readonly #deps: SlowDeps;
   #term = 0 as Term;
   #logHold: LogHold | null = null;
@@ -63,11 +61,11 @@ export class SlowCommands {
   #isBlocked = false;
   /** Returns true once the commands that waited for the last slow command have been proposed. */
   #haveQueuesDrained = (): boolean => true;
-  #watchQueuedCommands: WatchQueuedCommands = () => () => true;
+  #watchQueuedCommands: QueuedCommands['watch'] = () => () => true;
 
   constructor(deps: SlowDeps, rounds: PreparedRounds) {
     this.#deps = deps;
-    this.rounds = rounds;
+    this.#rounds = rounds;
     this.parked = new ParkedSessions(
       () => deps.platform.clock.now(),
       (payload) => rounds.mustSplit(payload),
@@ -86,7 +84,7 @@ export class SlowCommands {
   }
 
   get #maxRunMs(): number {
-    return this.rounds.preparer.slowCommands?.maxMs ?? slowCommandLimitMs(this.#deps.options.timing);
+    return this.#rounds.preparer.slowCommands?.maxMs ?? slowCommandLimitMs(this.#deps.options.timing);
   }
 
   /**
@@ -98,7 +96,7 @@ export class SlowCommands {
   }
 
   /** Called at the end of each event loop turn, before anything is proposed. `busy` is true while a proposal must wait. */
-  endTurn(busy: boolean, watchQueuedCommands: WatchQueuedCommands): void {
+  endTurn(busy: boolean, watchQueuedCommands: QueuedCommands['watch']): void {
     const { consensus, replica, platform } = this.#deps;
     if (!consensus.leads || consensus.term !== this.#term) {
       if (!this.parked.isEmpty || this.#timer !== null) this.close();
@@ -127,7 +125,7 @@ export class SlowCommands {
   }
 
   #begin(hold: LogHold, replica: ForkedReplica, { payload }: ParkedEnvelope, isRefused: boolean): void {
-    const { preparer, limits } = this.rounds;
+    const { preparer, limits } = this.#rounds;
     const envelope = decodeEnvelope(payload) as SessionCommand;
     if (!preparer.wants(envelope.command) || replica.applier.stopped || replica.applier.paused) {
       this.#append(replica, envelope);
