@@ -41,9 +41,9 @@ describe.each(['unpaged', 'paged', 'before the switch'])('the reads of a live qu
     ['the last two keys', 'defg', (seats) => [...seats.scan({ reverse: true, limit: 2 })]],
     [
       'very many keys',
-      'bcde',
+      'be',
       (seats) =>
-        ['b', 'e', ...Array.from({ length: 1_100 }, (_, at) => `c${at}`)].map((key) => seats.has(key)),
+        ['b', 'e', ...Array.from({ length: 3_500 }, (_, at) => `c${at}`)].map((key) => seats.has(key)),
     ],
   ])('of %s depend on the keys %s', (_, expected, read) => {
     const marking = [...'abcdefg'].filter((key) => {

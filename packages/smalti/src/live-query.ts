@@ -44,6 +44,8 @@ async function* generateResults(
       if (!isStale) await waitForAny(clock, Number.POSITIVE_INFINITY, changed.listen, abortEvent(closed));
       continue;
     }
+    const refusal = tracked.checkBudget();
+    if (refusal !== null) throw refusal;
     // A repair takes the state back to a checkpoint.
     if (answer === null || answer.at.index < lastIndex) {
       await waitForAny(clock, RETRY_MS, abortEvent(closed));

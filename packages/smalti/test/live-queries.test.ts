@@ -120,6 +120,19 @@ describe.each(['member', 'client'])('live queries on a %s', { timeout: 60_000 },
     expect(runs).toEqual(['a', 'a', 'b']);
   });
 
+  it('refuses only the query for whose read set the node has no room', async () => {
+    const { machine, live, commands, next } = await start(on);
+    const track = vi.spyOn(Object.getPrototypeOf(serviceOf(machine())) as ServiceHooks, 'track');
+    onTestFinished(() => track.mockRestore());
+    const results = live.count('a');
+    await next(results);
+    (track.mock.contexts[0] as ServiceHooks).limitMemory(() => Number.POSITIVE_INFINITY, 200);
+    await expect(next(live.count('b'))).rejects.toMatchObject({ code: 'OVERLOADED' });
+    await commands.add('a');
+    expect(await next(results)).toBe(1);
+    expect(track).toHaveBeenCalledTimes(2);
+  });
+
   it('drops a result from an older state, as after a repair, and asks again', async () => {
     const { machine, live, commands, next } = await start(on);
     const results = live.count('a');
@@ -188,6 +201,22 @@ describe('live queries', { timeout: 60_000 }, () => {
       });
     },
   );
+
+  it("count their read sets against the ticket's subject, until they end", async () => {
+    const { machine, cluster, next } = await start('member');
+    const track = vi.spyOn(Object.getPrototypeOf(serviceOf(machine())) as ServiceHooks, 'track');
+    onTestFinished(() => track.mockRestore());
+    const client = await cluster.connect({ ticket: '*' });
+    await next(client.live.count('a'.repeat(1_000)));
+    const share = track.mock.calls[0]?.[2];
+    const { used = 0, limit = 0 } = share?.budgets()[0] ?? {};
+    expect(used).toBeGreaterThan(2_000);
+    share?.add(limit - used);
+    await expect(next(client.live.count('b'))).rejects.toThrow("the ticket's subject");
+    await client.close();
+    await cluster.advance(100);
+    expect(share?.budgets()[0]?.used).toBe(limit - used);
+  });
 
   it('run as the holder of the ticket, hide exceptions, and end with the grant or the ticket', async () => {
     const { cluster, commands, next } = await start('member');

@@ -1,10 +1,13 @@
-import type { TrackedQuery } from '@smalti/core/internal';
-import { HandlerScope, type ReadRecorder } from '../machine-map.ts';
+import { SmaltiError } from '@smalti/core';
+import type { ReadSetShare, TrackedQuery } from '@smalti/core/internal';
+import { HandlerScope } from '../machine-map.ts';
 import type { ServiceCall } from './codecs.ts';
+import { IndexedRange, RangeIndex } from './range-index.ts';
+import { copyBound, type KeyRange, type ReadSet, totalBytes } from './read-set.ts';
 import type { AnyStore, Writes } from './write-set.ts';
 
-/** If a run reads more keys and ranges of one map, a single range around them is kept, which bounds the memory of a live query. */
-const MAX_READS_PER_MAP = 1_024;
+/** The budget of a replica whose host has not set one. */
+const DEFAULT_BUDGET_BYTES = 64 * 1024 * 1024;
 
 /** The call of a live query has a function under this key, which takes the reads of a successful run before the state changes again. */
 export const KEEP_READS = Symbol('keep reads');
@@ -15,110 +18,119 @@ export type TrackedCall = ServiceCall & {
   readonly [MARK_STALE]?: () => void;
 };
 
-type Range = [from: string, to: string];
-
-/** Records the reads of one run. It shares nothing, because the watchdog may terminate the run. */
-export class ReadSet implements ReadRecorder {
-  readonly byMap = new Map<string, { readonly keys: Set<string>; readonly ranges: Range[] }>();
-
-  addKey(key: string): void {
-    this.#readsOf(mapNameOf(key)).keys.add(key);
-  }
-
-  addRange(from: string, to: string): void {
-    if (from >= to) return;
-    const { ranges } = this.#readsOf(mapNameOf(from));
-    const last = ranges.at(-1);
-    if (last !== undefined && from <= last[0] && to >= last[1]) ranges.pop();
-    ranges.push([from, to]);
-  }
-
-  #readsOf(map: string) {
-    let reads = this.byMap.get(map) ?? { keys: new Set<string>(), ranges: [] };
-    if (reads.keys.size + reads.ranges.length >= MAX_READS_PER_MAP) {
-      const bounds = [...reads.keys, ...reads.ranges.flat()].sort();
-      reads = { keys: new Set(), ranges: [[bounds[0] as string, `${bounds.at(-1)}\0`]] };
-    }
-    this.byMap.set(map, reads);
-    return reads;
-  }
-}
-
 interface LiveQuery {
   readonly onStale: () => void;
-  /** Null before the first run, and while the last result is stale. */
-  reads: ReadSet | null;
+  readonly share: ReadSetShare | undefined;
+  /** The sorted read set of the last run. The index has all of it, unless the query is stale. */
+  ranges: readonly IndexedRange<LiveQuery>[];
+  bytes: number;
+  /** True if the last run has enlarged the read set. */
+  hasGrown: boolean;
+  isStale: boolean;
 }
 
-/** Finds the live queries that a committed write touches. A written key costs one lookup, and a comparison with each range read in its map. */
+/**
+ * Finds the live queries that a committed write touches, and keeps their read sets within a budget.
+ *
+ * A write removes only the ranges that it touches from the index. The others stay, because the next run usually reads them again.
+ */
 export class LiveReads {
+  /** The memory that all read sets may take. */
+  budgetBytes = DEFAULT_BUDGET_BYTES;
   readonly #queries = new Set<LiveQuery>();
-  readonly #keyReaders = new Map<string, Set<LiveQuery>>();
-  /** For each map, these queries have read a range of it. */
-  readonly #rangeReaders = new Map<string, Set<LiveQuery>>();
+  readonly #index = new RangeIndex<LiveQuery>();
+  #bytes = 0;
 
   /** The number of open live queries. */
   get size(): number {
     return this.#queries.size;
   }
 
-  track(call: ServiceCall, onStale: () => void): TrackedQuery {
-    const live: LiveQuery = { onStale, reads: null };
+  track(call: ServiceCall, onStale: () => void, share?: ReadSetShare): TrackedQuery {
+    const live: LiveQuery = { onStale, share, ranges: [], bytes: 0, hasGrown: false, isStale: true };
     this.#queries.add(live);
     const query: TrackedCall = {
       ...call,
       [KEEP_READS]: (reads) => {
-        if (this.#queries.has(live)) this.#replaceReads(live, reads);
+        if (!this.#queries.has(live)) return;
+        const keep = (): void => this.#replaceRanges(live, reads.fit(this.#allowedBytes(live)));
+        if (share === undefined) keep();
+        else share.timed(keep);
+        live.isStale = false;
       },
       [MARK_STALE]: () => {
-        if (this.#queries.has(live)) this.#markStale(live);
+        if (this.#queries.has(live)) markStale(live);
       },
     };
     const close = (): void => {
       this.#queries.delete(live);
-      this.#replaceReads(live, null);
+      this.#replaceRanges(live, []);
     };
-    return { query, close };
+    return { query, close, checkBudget: () => this.#checkBudget(live, call.name) };
   }
 
   markWrites({ ranges, keys }: Writes): void {
     if (this.#queries.size === 0) return;
-    // A handler can clear only a whole map.
-    for (const map of ranges.map(([from]) => mapNameOf(from)))
-      for (const live of this.#queries) if (live.reads?.byMap.has(map)) this.#markStale(live);
-    for (const [key] of keys) {
-      const map = mapNameOf(key);
-      const containsKey = (range: Range): boolean => key >= range[0] && key < range[1];
-      for (const live of this.#keyReaders.get(key) ?? []) this.#markStale(live);
-      for (const live of this.#rangeReaders.get(map) ?? [])
-        if (live.reads?.byMap.get(map)?.ranges.some(containsKey)) this.#markStale(live);
-    }
+    for (const [from, to] of ranges) this.#markReaders(from, to);
+    for (const [key] of keys) this.#markReaders(key, key);
   }
 
   markAll(): void {
-    for (const live of this.#queries) if (live.reads !== null) this.#markStale(live);
+    for (const live of this.#queries) if (!live.isStale) markStale(live);
   }
 
-  #markStale(live: LiveQuery): void {
-    this.#replaceReads(live, null);
-    live.onStale();
-  }
-
-  #replaceReads(live: LiveQuery, reads: ReadSet | null): void {
-    for (const [index, key] of this.#placesOf(live)) {
-      index.get(key)?.delete(live);
-      if (index.get(key)?.size === 0) index.delete(key);
-    }
-    live.reads = reads;
-    for (const [index, key] of this.#placesOf(live)) index.set(key, (index.get(key) ?? new Set()).add(live));
-  }
-
-  *#placesOf({ reads }: LiveQuery): Iterable<[index: Map<string, Set<LiveQuery>>, key: string]> {
-    for (const [map, { keys, ranges }] of reads?.byMap ?? []) {
-      for (const key of keys) yield [this.#keyReaders, key];
-      if (ranges.length > 0) yield [this.#rangeReaders, map];
+  #markReaders(first: string, last: string): void {
+    for (const range of this.#index.overlapping(first, last)) {
+      this.#index.delete(range);
+      if (!range.owner.isStale) markStale(range.owner);
     }
   }
+
+  /**
+   * A read set may take a sixteenth of an empty budget, and steeply less as the budget fills. So large sets are widened first, and the last
+   * part of each budget remains for sets that cannot be widened further.
+   */
+  #allowedBytes({ share, bytes }: LiveQuery): number {
+    const budgets = [{ used: this.#bytes, limit: this.budgetBytes }, ...(share?.budgets() ?? [])];
+    return Math.min(...budgets.map(({ used, limit }) => (limit / 16) * (1 - (used - bytes) / limit) ** 5));
+  }
+
+  #checkBudget({ share, hasGrown }: LiveQuery, name: string): SmaltiError | null {
+    if (!hasGrown) return null;
+    const exceedsShare = share?.claim() === false;
+    if (!exceedsShare && this.#bytes <= this.budgetBytes) return null;
+    const why = exceedsShare
+      ? "those of the ticket's subject have used up their share of this node's memory: end some"
+      : `those of this node have used up their ${this.budgetBytes} bytes: end some, or raise --max-old-space-size`;
+    const text = `out of memory for the live query ${name}. Live queries record the keys that they read, and ${why}`;
+    return new SmaltiError('OVERLOADED', text, { retryable: true });
+  }
+
+  #replaceRanges(live: LiveQuery, ranges: readonly KeyRange[]): void {
+    const previous = live.ranges;
+    let at = 0;
+    live.ranges = ranges.map(({ from, to }) => {
+      let range: IndexedRange<LiveQuery> | undefined;
+      for (let old = previous[at]; old !== undefined && old.from <= from; old = previous[++at]) {
+        if (old.from === from && old.to === to) range = old;
+        else this.#index.delete(old);
+      }
+      range ??= new IndexedRange(copyBound(from), copyBound(to), live);
+      this.#index.add(range);
+      return range;
+    });
+    for (const old of previous.slice(at)) this.#index.delete(old);
+    const growth = totalBytes(ranges) - live.bytes;
+    live.hasGrown = growth > 0;
+    live.bytes += growth;
+    this.#bytes += growth;
+    live.share?.add(growth);
+  }
+}
+
+function markStale(live: LiveQuery): void {
+  live.isStale = true;
+  live.onStale();
 }
 
 /** Marks live queries while a replica runs a command that was logged in the form of `defineMachine`. */
@@ -139,8 +151,4 @@ export class MarkingScope extends HandlerScope {
     this.#index.markWrites({ ranges: [[from, to]], keys: [] });
     super.clear(from, to);
   }
-}
-
-function mapNameOf(storeKey: string): string {
-  return storeKey.slice(0, storeKey.indexOf('\0'));
 }

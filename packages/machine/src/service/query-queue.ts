@@ -5,7 +5,8 @@ import { requireCall } from './calls.ts';
 import type { ServiceCall } from './codecs.ts';
 import { toError } from './failures.ts';
 import type { LimitedRuns } from './limited-runs.ts';
-import { KEEP_READS, MARK_STALE, ReadSet, type TrackedCall } from './live-reads.ts';
+import { KEEP_READS, MARK_STALE, type TrackedCall } from './live-reads.ts';
+import { ReadSet } from './read-set.ts';
 import type { AnyStore } from './write-set.ts';
 
 type Done = Parameters<QueryHooks['ask']>[1];

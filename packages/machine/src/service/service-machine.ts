@@ -3,6 +3,7 @@ import {
   type CallOrigin,
   type DefinedCall,
   type Leadership,
+  type ReadSetShare,
   type RoundCall,
   SERVICE,
   type ServiceHooks,
@@ -91,12 +92,13 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     this.#attachment = { host, runs, queries, counts: new CallCounts(this.#table, host.clock.wallNow()) };
   }
 
-  track(query: DefinedCall, onStale: () => void): TrackedQuery {
-    return this.#liveReads.track(requireCall('query', query), onStale);
+  track(query: DefinedCall, onStale: () => void, share?: ReadSetShare): TrackedQuery {
+    return this.#liveReads.track(requireCall('query', query), onStale, share);
   }
 
-  limitMemory(freeBytes: ServiceHost['freeBytes']): void {
+  limitMemory(freeBytes: ServiceHost['freeBytes'], readSetBytes?: number): void {
     this.#freeBytes = freeBytes;
+    if (readSetBytes !== undefined) this.#liveReads.budgetBytes = readSetBytes;
   }
 
   fromOutside(

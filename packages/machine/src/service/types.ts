@@ -257,8 +257,8 @@ export interface ServiceDefinition<Commands = unknown, Queries = unknown>
 
 /**
  * Each function yields the linearizable result of a query, and then the newest result whenever that differs. The query runs again only after
- * a write to a key or range that it has read, where `size` reads its whole map, and more than 1,024 reads of one map count as the range
- * around them. The iterator starts at its first `next`, waits through outages, and throws if the query fails.
+ * a write to a key or range that it has read, where `size` reads its whole map. A [large read set](docs/reference/services.md#live-queries)
+ * counts as fewer, wider ranges. The iterator starts at its first `next`, waits through outages, and throws if the query fails.
  *
  * A read of a missing key counts as a read. Each result is sent whole.
  */

@@ -57,6 +57,9 @@ import { servedCheckpoints } from './served-checkpoints.ts';
 import { SHUTDOWN_REQUESTER, Shutdown } from './shutdown.ts';
 import { WatchedLeases } from './watched-leases.ts';
 
+/** The memory that the read sets of a service's live queries may take. */
+const READ_SET_BYTES = Math.floor(processHeap.limit / 8);
+
 /** A no-op replacement for the metrics, used if nothing can read them. */
 const NO_METRICS: Pick<NodeMetrics, keyof NodeMetrics> = {
   all: [],
@@ -486,7 +489,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     const { clock } = platform;
     this.group = group as GroupOf<Machine>;
     const gateway = gatewayOf<unknown>(this);
-    serviceOf(this.machine)?.limitMemory((isLimited) => gateway.freeBytes(isLimited));
+    serviceOf(this.machine)?.limitMemory((isLimited) => gateway.freeBytes(isLimited), READ_SET_BYTES);
     this.calls = new TypedCalls(group, gateway, clock) as CallsTo<Machine>;
     const trimmer = this.memory && createResultTrimmer(this as NodeService, platform);
     if (trimmer) this.#shutdown.closers.push(async () => trimmer.close());

@@ -1,6 +1,12 @@
 import { createHash } from 'node:crypto';
 import { SmaltiError } from '@smalti/core';
-import { type DefinedCall, type QueryHooks, ServiceReason, type TrackedQuery } from '@smalti/core/internal';
+import {
+  type DefinedCall,
+  type QueryHooks,
+  type ReadSetShare,
+  ServiceReason,
+  type TrackedQuery,
+} from '@smalti/core/internal';
 import { valueCodec } from '@smalti/machine/internal';
 import type { Tenant } from '../shares/tenant.ts';
 import { isNodeFault, toCallError } from './call-codec.ts';
@@ -32,6 +38,7 @@ interface LiveQueriesDeps {
 /** Serves the live queries of one connection. Each sends a linearizable result, and then one changed result whenever its client asks. */
 export class LiveQueries {
   readonly #deps: LiveQueriesDeps;
+  readonly #share: ReadSetShare;
   /** These queries wait for the next read barrier. */
   readonly #new = new Set<LiveQuery>();
   /** These queries are stale and wanted. They run in this order, so that none starves. */
@@ -42,7 +49,14 @@ export class LiveQueries {
   #minIndex = 0;
 
   constructor(deps: LiveQueriesDeps) {
+    const { tenant } = deps;
     this.#deps = deps;
+    this.#share = {
+      budgets: () => tenant.budgets('readSetBytes'),
+      add: (bytes) => tenant.add('readSetBytes', bytes),
+      claim: () => tenant.claim('readSetBytes', 0),
+      timed: (work) => tenant.timed(work),
+    };
   }
 
   /** True if a query waits for nothing but the ticket holder's time. */
@@ -51,10 +65,11 @@ export class LiveQueries {
   }
 
   open(id: number, query: DefinedCall): { grant(): void; close(): void } {
-    const tracked = this.#deps.service.track(query, () => {
+    const onStale = (): void => {
       live.isStale = true;
       if (live.state === 'wanted') this.#want(live);
-    });
+    };
+    const tracked = this.#deps.service.track(query, onStale, this.#share);
     const live: LiveQuery = { id, tracked, state: 'new', isStale: true, digest: '' };
     this.#new.add(live);
     return {
@@ -110,7 +125,11 @@ export class LiveQueries {
 
   #finish(live: LiveQuery, outcome: ServiceOutcome): void {
     const { outbox, cancel } = this.#deps;
-    if ('error' in outcome) {
+    const refusal = 'result' in outcome ? live.tracked.checkBudget() : null;
+    if (refusal !== null) {
+      cancel(live.id);
+      outbox.fail(live.id, refusal);
+    } else if ('error' in outcome) {
       const error = toCallError(outcome.error);
       // The service has deferred the run, and will mark the query as stale.
       if (error.details?.reason === ServiceReason.notRun) {

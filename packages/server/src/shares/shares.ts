@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '@smalti/core';
+import { processHeap } from '@smalti/node/internal';
 
 const MIB = 1024 * 1024;
 
@@ -10,6 +11,8 @@ const POOL_LIMITS = {
   subscriptions: 100_000,
   /** The size of the requests that subscriptions keep. It is half of what a node allows for the names of topics. */
   subscriptionBytes: 12 * MIB,
+  /** The keys and ranges that live queries have read. It is half of what a node allows for them. */
+  readSetBytes: processHeap.limit / 16,
   /** Paged reads and transfers of a collection's content. Each keeps a version of a collection in memory. */
   snapshots: 2_048,
   /** Calls that were started and have not settled. They are ahead of every other caller in the log. */

@@ -112,6 +112,12 @@ export class Tenant implements Evictable {
     return true;
   }
 
+  /** Returns the use and the limit of a resource, for the subject and for all ticket holders. */
+  budgets(resource: Resource): { used: number; limit: number }[] {
+    const accounts = this.#account === null ? [] : [this.#account, this.#shares.pool];
+    return accounts.map(({ used, limits }) => ({ used: used[resource], limit: limits[resource] }));
+  }
+
   evict(): void {
     this.leave();
     this.#evict();

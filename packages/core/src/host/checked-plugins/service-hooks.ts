@@ -2,6 +2,7 @@
 
 import { CONTRACTS, checkDescriptor, type PluginDescriptor } from '../../contracts/descriptor.ts';
 import type { ApplyContext } from '../../contracts/machine/state-machine.ts';
+import type { SmaltiError } from '../../errors/smalti-error.ts';
 import type { Clock, Scheduler } from '../../ports/clock.ts';
 import type { Logger } from '../../ports/logger.ts';
 import type { Random } from '../../ports/random.ts';
@@ -58,6 +59,20 @@ export interface RoundCall {
 export interface TrackedQuery {
   readonly query: DefinedCall;
   readonly close: () => void;
+  /** Must be called after each result. If it returns an error, even the widest read set does not fit, and the caller must close the query. */
+  checkBudget(): SmaltiError | null;
+}
+
+/** Counts the memory of read sets against the share of a ticket's subject, in bytes. */
+export interface ReadSetShare {
+  /** Returns the budgets that apply besides the node's. */
+  budgets(): readonly { readonly used: number; readonly limit: number }[];
+  /** Records memory, or its release if `bytes` is negative. */
+  add(bytes: number): void;
+  /** Returns false if the subject may not keep the recorded memory. It may end the connections of other subjects to make room. */
+  claim(): boolean;
+  /** Runs `work`, and charges its time to the subject. */
+  timed(work: () => void): void;
 }
 
 /** A paged state offers these controls to code that runs handlers. */
@@ -138,8 +153,8 @@ type TaskFacts = ServiceStats['failedTasks'][number] & {
 export interface HostHooks {
   /** Must be called before any other method. A later call replaces the host. */
   attach(host: ServiceHost): void;
-  /** Replaces the host's `freeBytes` with a more recent measure. */
-  limitMemory(freeBytes: ServiceHost['freeBytes']): void;
+  /** Replaces the host's `freeBytes` with a more recent measure, and sets the budget for the read sets of live queries. */
+  limitMemory(freeBytes: ServiceHost['freeBytes'], readSetBytes?: number): void;
   /** Reads the local state. By default, it lists no failed task. @throws like the host's `checkReads`. */
   stats(maxFailedTasks?: number): ServiceStats;
 }
@@ -184,7 +199,7 @@ export interface QueryHooks {
    * Opens a live query. `onStale` is called at most once after each run, while the state is changing, so it may only schedule work.
    * If `ask` reports an error whose `details.reason` is `not-run`, the query is only deferred, and `onStale` follows.
    */
-  track(query: DefinedCall, onStale: () => void): TrackedQuery;
+  track(query: DefinedCall, onStale: () => void, share?: ReadSetShare): TrackedQuery;
   /** Runs a query on the current state, within the time limit. `done` is called later, once, with a copy of the result and the running time. */
   ask(
     query: unknown,
