@@ -221,7 +221,7 @@ export class Calls {
         appliedAt: Number.POSITIVE_INFINITY,
         rivals: [],
       };
-      if (link.ended.aborted) throw linkEndedError(link.ended.reason, call);
+      if (link.endReason !== undefined) throw linkEndedError(link.endReason, call);
       if (signal?.aborted) throw abortError(call);
       if (lane.waitingBytes > 0 && lane.waitingBytes + bytesOf(spec) > MAX_WAITING_BYTES) {
         const text = `more than ${MAX_WAITING_BYTES} bytes of calls are waiting in this client: await some of them first`;
@@ -323,6 +323,17 @@ export class Calls {
   end(reason: SmaltiError): void {
     for (const { call, answer } of this.#heldAnswers.splice(0)) this.#deliver(call, answer, 0, true);
     for (const call of this.#pending.values()) this.#fail(call, linkEndedError(reason, call));
+  }
+
+  /** Ends the calls and the client session of the previous subject. A renewal of the ticket stays, because it may have brought the new one. */
+  endSubject(reason: SmaltiError): void {
+    for (const { call, answer } of this.#heldAnswers.splice(0))
+      if (call.spec.kind !== 'strong' && call.spec.kind !== 'weak')
+        this.#deliver(call, answer, this.#deps.clock.now(), true);
+    for (const call of this.#pending.values())
+      if (call.spec.kind !== 'ticket') this.#fail(call, linkEndedError(reason, call));
+    for (const call of this.#sent.values()) if (call.isSettled) this.#removeFromFlight(call);
+    this.#session = null;
   }
 
   #sendWaiting(lane: Lane): void {
@@ -536,8 +547,8 @@ function abortError(call: Call): SmaltiError {
   return abortedError({ outcome: outcomeOf(call) });
 }
 
-function linkEndedError({ code, message }: SmaltiError, call: Call): SmaltiError {
-  return new SmaltiError(code, message, { outcome: outcomeOf(call) });
+function linkEndedError({ code, message, details }: SmaltiError, call: Call): SmaltiError {
+  return new SmaltiError(code, message, { outcome: outcomeOf(call), details });
 }
 
 function tooLargeError(call: Call, limit: number): SmaltiError {

@@ -33,12 +33,20 @@ export class Connection {
     const { clock } = platform;
     let lastId = 0;
     const nextId = (): number => ++lastId;
-    const link = new Link(platform, options, {
+    const link: Link = new Link(platform, options, {
       connected: () => this.#onConnected(),
       disconnected: () => {
         this.epoch++;
         link.credentials.fetcher?.cancelRenewal();
         this.#calls.disconnected();
+      },
+      subjectChanged: (reason) => {
+        this.#calls.endSubject(reason);
+        // No call or subscription can begin while the listeners of this signal run.
+        onAbort([link.subjectEnded], () => {
+          this.subscriptions.end(reason);
+          this.mirrors.update();
+        });
       },
       received: (frame, isPong) => this.#onFrame(frame, isPong),
       distrusted: () => this.subscriptions.distrust(),

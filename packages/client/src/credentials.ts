@@ -24,8 +24,8 @@ export class Credentials {
   /** True if a node has denied the client since the last acceptance. */
   #isDenied = false;
   /**
-   * The ticket of a renewal that no node has confirmed. It is presented only after a denial, because a hello message does not check that the
-   * subject is unchanged.
+   * The ticket of a renewal that no node has confirmed. It is presented only after a denial, because it may have another subject,
+   * which ends the client's calls.
    */
   #unconfirmedTicket: string | null = null;
   /** A ticket that the next hello message presents instead of the usual choice. */

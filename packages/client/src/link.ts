@@ -33,6 +33,8 @@ export interface LivenessTimeouts {
 export interface LinkEvents {
   connected(): void;
   disconnected(): void;
+  /** Called before `connected` if the new connection belongs to another subject than the last one. */
+  subjectChanged(reason: SmaltiError): void;
   /** Called when a connection or an attempt has ended, and another attempt is scheduled. */
   dropped(): void;
   /**
@@ -67,6 +69,8 @@ const TIMEOUT_CODES: ReadonlySet<string> = new Set(['OFFLINE', 'TIMEOUT', 'UNKNO
 const TICKET_PENDING_MESSAGE = 'the ticket function has not returned';
 const TICKET_IS_ERROR_MESSAGE =
   'the ticket function seems to have returned an error message; make it throw if its request fails';
+const SUBJECT_CHANGED_MESSAGE =
+  'the client has reconnected with a ticket of another subject or issuer, which ends all that was started before: start it again only if it is meant for the new subject';
 const NOT_OPENED_MESSAGE =
   'no WebSocket connection could be opened: check that the address is the HTTP port of a node, with wss:// and a trusted certificate if the node uses TLS. In a browser, also check that --allowed-origins lists the origin of the page';
 /** The size of a request besides its payload. */
@@ -105,6 +109,9 @@ export class Link {
   readonly #nodeSearch: NodeSearch;
   /** The last error of each address, since the link was last up. */
   readonly #lastErrorByUrl = new Map<string, Error>();
+  #subjectController = new AbortController();
+  /** The last issuer and subject that a node has reported for the ticket; empty until then. */
+  #principal = '';
   #socket: ClientSocket | null = null;
   /** Counts the connections, so that the events of an earlier connection are ignored. */
   #epoch = 0;
@@ -150,6 +157,16 @@ export class Link {
   /** Aborts, with the reason, when the client is closed or the nodes have refused it. */
   get ended(): AbortSignal {
     return this.#endController.signal;
+  }
+
+  /** Aborts like {@link ended}, and also when the ticket's subject changes. The next subject then gets a new signal. */
+  get subjectEnded(): AbortSignal {
+    return this.#subjectController.signal;
+  }
+
+  /** The reason why no call or subscription can begin; undefined if they can. */
+  get endReason(): SmaltiError | undefined {
+    return this.ended.reason ?? this.subjectEnded.reason;
   }
 
   get isUp(): boolean {
@@ -250,6 +267,7 @@ export class Link {
     this.#livenessTimer?.cancel();
     this.#hangUp();
     this.#endController.abort(reason);
+    this.#subjectController.abort(reason);
   }
 
   /** Keeps only the messages of denials, because the nodes may accept the ticket that the client is still trying to fetch. */
@@ -429,7 +447,19 @@ export class Link {
     this.lastError = null;
     this.#lastErrorByUrl.clear();
     this.#refusalCounter.reset();
+    this.#checkSubject(welcome);
     this.#events.connected();
+  }
+
+  #checkSubject({ principal }: Welcome): void {
+    const previous = this.#principal;
+    this.#principal = principal || previous;
+    if (previous === '' || previous === this.#principal) return;
+    const facts = { outcome: 'not-applied', details: { reason: 'subject-changed' } } as const;
+    const reason = new SmaltiError('DENIED', SUBJECT_CHANGED_MESSAGE, facts);
+    this.#events.subjectChanged(reason);
+    this.#subjectController.abort(reason);
+    this.#subjectController = new AbortController();
   }
 
   /** Must be called when a call or a ping was answered with nothing left in flight, which shows that the network keeps up. */

@@ -13,8 +13,9 @@ export function liveQuery(
   query: Uint8Array,
   signal?: AbortSignal,
 ): AsyncIterableIterator<unknown> {
+  const ended = subscriptions.link.subjectEnded;
   return new ClosableIterator((iterator) => {
-    endWith(iterator, subscriptions.link, signal);
+    endWith(iterator, { ended }, signal);
     return generateResults(subscriptions, query, iterator);
   });
 }

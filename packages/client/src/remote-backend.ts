@@ -81,7 +81,9 @@ export function remoteBackend(connection: Connection): RemoteBackend {
     clock: platform.clock,
     random: platform.random,
     logger: platform.logger,
-    ended: link.ended,
+    get ended() {
+      return link.subjectEnded;
+    },
     time: () => link.time(),
     leadMs: () => link.leadMs,
     cluster: () => link.cluster || null,

@@ -58,7 +58,7 @@ export class SmaltiClient extends Collections implements AsyncDisposable {
     addConnectionListener(this.#connection, listener);
 
   /**
-   * Replaces the ticket without reconnecting. While the client is offline, [no node compares the subjects](docs/reference/tickets.md#renewal).
+   * Replaces the ticket without reconnecting. While the client is offline, the ticket may [change the subject](docs/reference/tickets.md#a-change-of-subject).
    *
    * @throws SmaltiError `DENIED` if the new ticket is invalid or has another issuer or subject, or if the client connected without a
    *   ticket.
@@ -144,7 +144,7 @@ export class MachineClient<Command, Query, Result> implements AsyncDisposable {
     addConnectionListener(this.#connection, listener);
 
   /**
-   * Replaces the ticket without reconnecting. While the client is offline, [no node compares the subjects](docs/reference/tickets.md#renewal).
+   * Replaces the ticket without reconnecting. While the client is offline, the ticket may [change the subject](docs/reference/tickets.md#a-change-of-subject).
    *
    * @throws SmaltiError `DENIED` if the new ticket is invalid or has another issuer or subject, or if the client connected without a
    *   ticket.

@@ -45,7 +45,7 @@ export class Subscriptions {
   add(subscription: Subscription): number {
     const { link } = this;
     const id = this.#nextId();
-    if (link.ended.aborted) subscription.fail(link.ended.reason);
+    if (link.endReason !== undefined) subscription.fail(link.endReason);
     else if (this.#byId.size >= MAX_SUBSCRIPTIONS) subscription.fail(tooManySubscriptions());
     else {
       this.#byId.set(id, subscription);

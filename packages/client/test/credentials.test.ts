@@ -322,3 +322,28 @@ describe('renewals that overlap', () => {
     expect(nodes.state).toBe('connected');
   });
 });
+
+it('a new subject gets nothing that the old one has sent, also after a node that reports no subject', async () => {
+  const nodes = new ScriptedNodes({ ticket: 'ada' });
+  const reconnectAs = async (principal: string) => {
+    nodes.principal = principal;
+    nodes.requests.length = 0;
+    nodes.disconnect();
+    await advance(200);
+  };
+  nodes.principal = 'ada';
+  await nodes.open();
+  const cell = nodes.client.cell('a');
+  const calls = Promise.allSettled([cell.set(1), cell.get()]);
+  await reconnectAs('');
+  expect(nodes.requests.filter(({ write, read }) => write ?? read)).toHaveLength(2);
+  const reconnected = reconnectAs('bob');
+  const renewed = nodes.client.renew('bob');
+  await Promise.all([reconnected, renewed]);
+  expect(await calls).toMatchObject(
+    ['unknown', 'none'].map((outcome) => ({ reason: { code: 'DENIED', outcome } })),
+  );
+  expect(nodes.requests.filter(({ write, read, resumeSession }) => write ?? read ?? resumeSession)).toEqual(
+    [],
+  );
+});

@@ -36,6 +36,8 @@ export class ScriptedNodes {
   isSilent = false;
   roundTripMs = 2;
   ticketLifeMs = 0;
+  /** The subject that the nodes report. Nodes up to release 0.6.0 report none. */
+  principal = '';
   /** How long a node validates the ticket of a renewal. It refuses other renewals during that time. */
   validationMs = 0;
   /** If set, the client's timers fire only at multiples of this, as in a hidden tab. */
@@ -102,7 +104,13 @@ export class ScriptedNodes {
       if (!this.isSilent) setTimeout(() => events.received(frame), this.roundTripMs);
     };
     const welcome = () => ({
-      welcome: { version: 1, cluster: 'c', maxCommandBytes: 1e6, expiresInMs: this.ticketLifeMs },
+      welcome: {
+        version: 1,
+        cluster: 'c',
+        maxCommandBytes: 1e6,
+        expiresInMs: this.ticketLifeMs,
+        principal: this.principal,
+      },
     });
     let isValidating = false;
     const validate = (id: number, ticket: string): void => {

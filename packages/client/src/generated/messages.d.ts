@@ -1049,6 +1049,9 @@ export namespace smalti {
                 /** Welcome expiresInMs. */
                 expiresInMs: number;
 
+                /** Welcome principal. */
+                principal: string;
+
                 /**
                  * Creates a new Welcome instance using the specified properties.
                  * @param [properties] Properties to set
@@ -1092,6 +1095,9 @@ export namespace smalti {
 
                     /** Welcome expiresInMs */
                     expiresInMs?: (number|null);
+
+                    /** Welcome principal */
+                    principal?: (string|null);
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

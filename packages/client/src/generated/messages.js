@@ -1628,6 +1628,7 @@ export const smalti = $root.smalti = (() => {
                 Welcome.prototype.cluster = "";
                 Welcome.prototype.maxCommandBytes = 0;
                 Welcome.prototype.expiresInMs = 0;
+                Welcome.prototype.principal = "";
 
                 Welcome.create = function(properties) {
                     return new Welcome(properties);
@@ -1648,6 +1649,8 @@ export const smalti = $root.smalti = (() => {
                         writer.uint32(24).uint32(message.maxCommandBytes);
                     if (message.expiresInMs != null && $Object.hasOwnProperty.call(message, "expiresInMs") && !$Object.is(message.expiresInMs, 0))
                         writer.uint32(33).double(message.expiresInMs);
+                    if (message.principal != null && $Object.hasOwnProperty.call(message, "principal") && message.principal !== "")
+                        writer.uint32(42).string(message.principal);
                     return writer;
                 };
 
@@ -1711,6 +1714,15 @@ export const smalti = $root.smalti = (() => {
                                     message.expiresInMs = value;
                                 else
                                     delete message.expiresInMs;
+                                continue;
+                            }
+                        case 5: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.principal = value;
+                                else
+                                    delete message.principal;
                                 continue;
                             }
                         }

@@ -95,6 +95,17 @@ export function throwIfFailed(
   if (failure !== null && !stops.some((stop) => stop?.aborted)) throw failure;
 }
 
+/**
+ * Returns a function that throws once the client's ticket has another subject than now. Work of several steps calls it after each wait, so
+ * that no step runs as another user. A remote client marks the change by aborting and replacing `ended`.
+ */
+export function subjectGuard(client: { readonly ended: AbortSignal }): () => void {
+  const { ended } = client;
+  return () => {
+    if (client.ended !== ended) ended.throwIfAborted();
+  };
+}
+
 /** Returns true if the key holds a different type than the operation expects. */
 export function isWrongType(result: KvResult): boolean {
   return result.kind === 'error' && result.message.startsWith('WRONGTYPE');

@@ -18,7 +18,8 @@ export function createMirror(
   copy: Required<LocalCopy>,
 ): Mirror {
   const closed = new AbortController();
-  const ends = [client.ended, closed.signal];
+  const { ended } = client;
+  const ends = [ended, closed.signal];
   const close = (): void => {
     closed.abort();
     copy.close();
@@ -34,7 +35,7 @@ export function createMirror(
     },
     getSnapshot() {
       if (ends.some((each) => each?.aborted)) {
-        throwIfFailed(client);
+        throwIfFailed({ ended });
         throw new SmaltiError('GROUP_CLOSED', `the mirror of ${where} has closed`);
       }
       const version = copy.version();

@@ -1,6 +1,7 @@
 import { type Codec, jsonCodec, type OptionNames, SmaltiError, textCodec } from '@smalti/core';
 import { decodeTrusted } from '@smalti/core/internal';
 import { dequal } from 'dequal';
+import { subjectGuard } from '../calls/results.ts';
 import { bytesOf, describeValue, isBytes, toStored, toText } from '../calls/stored-text.ts';
 import { warnOfJsonLoss } from './json-losses.ts';
 import type { StoredKey } from './stored-key.ts';
@@ -80,9 +81,12 @@ export class Values<V> {
   toStored(value: V): string | Promise<string> {
     if (this.#schema === null) return this.#encodeForWrite(value);
     const result = this.#schema['~standard'].validate(value);
-    if (result instanceof Promise)
-      return result.then((each) => this.#encodeForWrite(this.#unwrapValidation(each)));
-    return this.#encodeForWrite(this.#unwrapValidation(result));
+    if (!(result instanceof Promise)) return this.#encodeForWrite(this.#unwrapValidation(result));
+    const checkSubject = subjectGuard(this.#storedKey.client);
+    return result.then((each) => {
+      checkSubject();
+      return this.#encodeForWrite(this.#unwrapValidation(each));
+    });
   }
 
   /**

@@ -2,7 +2,7 @@ import { type KvCommand, type KvResult, latin1Of, waiterRefreshMs } from '@smalt
 import { execute } from '../backend/keyspace-client.ts';
 import type { Backend } from '../backend/state-view.ts';
 import type { CallOptions } from '../calls/call-options.ts';
-import { throwIfError } from '../calls/results.ts';
+import { subjectGuard, throwIfError } from '../calls/results.ts';
 import type { LockTerms } from './lock-options.ts';
 
 /** A granted lock. */
@@ -53,11 +53,13 @@ export class Claim {
   readonly client: Backend;
   readonly terms: LockTerms;
   readonly holder: string;
+  readonly #checkSubject: () => void;
   #mayHold = false;
 
   constructor(client: Backend, terms: LockTerms) {
     this.client = client;
     this.terms = terms;
+    this.#checkSubject = subjectGuard(client);
     this.holder = randomId(client);
   }
 
@@ -111,9 +113,11 @@ export class Claim {
   ): Promise<{ readonly result: KvResult; readonly until: number }> {
     // Count the lease from before the command is sent, so that the lease expires in this process before it expires in the group.
     const until = this.client.clock.now() + SAFE_TTL_SHARE * this.terms.ttlMs;
+    this.#checkSubject();
     this.#mayHold = true;
     const { result } = await execute(this.client, command, call);
     this.#mayHold = result.kind === 'integer';
+    this.#checkSubject();
     return { result: throwIfError(result, this.terms.where), until };
   }
 }

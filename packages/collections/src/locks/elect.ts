@@ -1,6 +1,6 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
 import { withSignal } from '@smalti/core/internal';
-import { isFinalError } from '../calls/results.ts';
+import { isFinalError, subjectGuard } from '../calls/results.ts';
 import { abortEvent, continuous, waitForAny } from '../waiting/deadline.ts';
 import type { Held } from './held.ts';
 import type { LockOptions, LockTerms } from './lock-options.ts';
@@ -28,9 +28,11 @@ export function elect(
   caller: AbortSignal | undefined,
 ): Promise<void> {
   const { client, shutdown } = locks;
+  const checkSubject = subjectGuard(client);
   return withSignal([caller, shutdown.closing], async (signal) => {
     while (!signal.aborted) {
       try {
+        checkSubject();
         const held = await locks.acquire(terms, { signal }, caller).catch((error) => {
           if (isFinalError(error)) throw error;
           return null;

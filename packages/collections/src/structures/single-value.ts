@@ -2,7 +2,7 @@ import { type OptionNames, SmaltiError } from '@smalti/core';
 import type { KvStep } from '@smalti/keyspace/wire';
 import { CALL_OPTIONS, type CallOptions, pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
 import { badOption, checkFunction, toNumber } from '../calls/option-checks.ts';
-import { type Condition, type Exchanged, type Seen, textIn } from '../calls/results.ts';
+import { type Condition, type Exchanged, type Seen, subjectGuard, textIn } from '../calls/results.ts';
 import { toText } from '../calls/stored-text.ts';
 import type { StoredKey } from '../keys/stored-key.ts';
 import type { Values } from '../keys/values.ts';
@@ -92,14 +92,17 @@ export class SingleValue<V> {
     // Later reads can then be weak.
     const upToDate = this.#storedKey.nothing(turn.deadline.call);
     upToDate.catch(() => {});
+    const checkSubject = subjectGuard(client);
     let hasCommitted = false;
     try {
       await turn.queueFor(condition);
       await upToDate;
       for (;;) {
         await turn.yieldTo(condition);
+        checkSubject();
         const seen = await this.#address.see({ ...turn.deadline.call, consistency: 'weak' });
         const { step, value } = await this.#buildWrite(await updater(seen.value), expiry);
+        checkSubject();
         turn.deadline.check();
         const done = await this.#storedKey.transact([seen.unchanged], [step], turn.deadline.call);
         hasCommitted = done !== null;

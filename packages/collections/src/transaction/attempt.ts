@@ -237,9 +237,10 @@ export class Attempt implements Transaction {
 
 /** Returns a client that collects the steps of a call and returns placeholder results. */
 function createWriteBackend(what: string, steps: KvStep[], client: Backend): Backend {
-  const { logger } = client;
+  const { logger, ended } = client;
   return restrictTo<RemoteBackend>(what, {
     logger,
+    ended,
     clock: client.clock,
     time: () => client.time(),
     leadMs: () => client.leadMs?.() ?? 0,

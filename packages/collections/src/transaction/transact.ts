@@ -5,7 +5,7 @@ import { BARRIER, viewOf } from '../backend/local-view.ts';
 import type { Backend } from '../backend/state-view.ts';
 import { CALL_OPTIONS, type CallOptions, pickCallOptions } from '../calls/call-options.ts';
 import { checkFunction, readOptions } from '../calls/option-checks.ts';
-import { type Condition, type Placed, throwIfError } from '../calls/results.ts';
+import { type Condition, type Placed, subjectGuard, throwIfError } from '../calls/results.ts';
 import { parsePutResult } from '../jobs/model/put.ts';
 import { ContentionTurn } from '../locks/contention-turn.ts';
 import { Attempt, type DrainedIterators, type TransactionWork, type WrittenStep } from './attempt.ts';
@@ -55,6 +55,7 @@ export async function transact(
       'transaction: the option "if" must be an array of conditions: `unchanged` from the result of `see`, or `held` from a lock';
     throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { option: 'if' } });
   }
+  const checkSubject = subjectGuard(client);
   let tries = 0;
   const turn = new ContentionTurn(client, pickCallOptions(read), MAX_TURN_MS, (timeoutMs) => {
     const why =
@@ -72,6 +73,7 @@ export async function transact(
   let hasCommitted = false;
   try {
     for (;;) {
+      checkSubject();
       tries++;
       const attempt = new Attempt(client, upToDate, drained);
       const written = await attempt.run(work).catch(async (error) => {
@@ -79,6 +81,7 @@ export async function transact(
         // Retry, because the transaction's function has read values that never existed at the same moment.
         return null;
       });
+      checkSubject();
       if (written?.length === 0 && (await attempt.conflict()) === undefined) {
         hasCommitted = true;
         return { at: client.applied(), applied: false };
@@ -90,6 +93,7 @@ export async function transact(
           await turn.yieldTo(contended);
           if ((await attempt.conflict()) !== undefined) continue;
         }
+        checkSubject();
         const conditions = [...given, ...attempt.needed, ...attempt.read];
         const steps = written.map(({ step }) => step);
         const { result, at } = await execute(

@@ -40,13 +40,13 @@ export function endWith<T>(
  * @param confirm settles `ready`. It is called when that property is first read, with a signal that aborts when the iterator ends.
  */
 export function eventIterator<T>(
-  client: HasEndSignal,
+  { ended }: HasEndSignal,
   signal: AbortSignal | undefined,
   generate: (closed: AbortSignal) => IteratorSource<T>,
   confirm: (stop: AbortSignal) => Promise<unknown>,
 ): ClosableIterator<T> & EventStream<T> {
   const iterator: ClosableIterator<T> = new ClosableIterator(() => {
-    endWith(iterator, client, signal);
+    endWith(iterator, { ended }, signal);
     return generate(iterator.closed);
   });
   let ready: Promise<void> | undefined;
@@ -66,7 +66,7 @@ export function eventIterator<T>(
  * @param generate yields the values in pages. It receives those options, with a signal that aborts when the iterator ends.
  */
 export function createReadIterator<T, Options extends CallOptions>(
-  client: HasEndSignal,
+  { ended }: HasEndSignal,
   check: () => Options,
   generate: (options: Options) => Pages<T>,
 ): ClosableIterator<T> {
@@ -80,14 +80,14 @@ export function createReadIterator<T, Options extends CallOptions>(
     failAt(options.signal, () => abortedError({ outcome: 'not-applied' }));
     const pages = generate({ ...options, signal: closed })[Symbol.asyncIterator]();
     const nextPage = async (): Promise<IteratorResult<Iterable<T>>> => {
-      if (client.ended.aborted) {
+      if (ended.aborted) {
         // A loop that has seen all values is complete, although this process has closed meanwhile.
         const last = await pages.next().catch(() => null);
         if (last?.done === true) return last;
-        throw endedError(client);
+        throw endedError({ ended });
       }
       // A listener that stayed between pages would keep an iterator alive that a program has dropped after its first value.
-      const stopListening = failAt(client.ended, () => endedError(client));
+      const stopListening = failAt(ended, () => endedError({ ended }));
       return await pages.next().finally(stopListening);
     };
     return new PageReader(pages, nextPage);

@@ -353,8 +353,8 @@ export class ClientConnection implements Outbox {
   #sendWelcome(): void {
     const { group, maxCommandBytes } = this.#context;
     const { cluster } = group.status();
-    const { expiresInMs } = this.#rights;
-    this.send({ welcome: { version: PROTOCOL_VERSION, cluster, maxCommandBytes, expiresInMs } });
+    const { expiresInMs, principal } = this.#rights;
+    this.send({ welcome: { version: PROTOCOL_VERSION, cluster, maxCommandBytes, expiresInMs, principal } });
   }
 
   /** A failed renewal leaves the old ticket in effect. */

@@ -2,7 +2,7 @@ import type { OptionNames } from '@smalti/core';
 import type { KvPlainCommand, KvResult } from '@smalti/keyspace/wire';
 import { CALL_OPTIONS, type CallOptions } from '../../calls/call-options.ts';
 import { badOption, readOptions, toBoolean, toNumber } from '../../calls/option-checks.ts';
-import { type Changed, integerOf, isFinalError } from '../../calls/results.ts';
+import { type Changed, integerOf, isFinalError, subjectGuard } from '../../calls/results.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { parseRateLimit, type RateLimit } from '../../rate-limits/rate-limit.ts';
 import { Deadline } from '../../waiting/deadline.ts';
@@ -213,7 +213,9 @@ export async function sendUntilApplied(
   signal: AbortSignal | undefined,
 ): Promise<KvResult> {
   const options = signal === undefined ? {} : { signal };
+  const checkSubject = subjectGuard(at.client);
   for (let isLogged = false; ; isLogged = true) {
+    checkSubject();
     try {
       const command = build();
       return (await at.execute(command instanceof Promise ? await command : command, options)).result;

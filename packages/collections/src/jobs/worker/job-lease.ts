@@ -9,7 +9,7 @@ import {
   type TakenJob,
 } from '@smalti/keyspace/wire';
 import type { CallOptions } from '../../calls/call-options.ts';
-import { integerOf, processFailure } from '../../calls/results.ts';
+import { integerOf, type Placed, processFailure, subjectGuard } from '../../calls/results.ts';
 import { toStored, toText } from '../../calls/stored-text.ts';
 import { warnOfJsonLoss } from '../../keys/json-losses.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
@@ -57,6 +57,7 @@ export class JobLease {
   /** True once the group has confirmed the job's completion by {@link done} or by a transaction. */
   isCompleted = false;
   readonly #shutdown: Shutdown;
+  readonly #checkSubject: () => void;
   readonly #cancellations: Cancellations;
   readonly #takenAt: number;
   readonly #hasCodec: boolean;
@@ -96,6 +97,7 @@ export class JobLease {
     this.id = formatJobId(job.id);
     this.terms = terms;
     this.#shutdown = shutdown;
+    this.#checkSubject = subjectGuard(at.client);
     this.#takenAt = sentAt;
     this.#hasCodec = hasCodec;
     this.#expiresAt = sentAt + SAFE_TTL_SHARE * terms.leaseMs;
@@ -208,6 +210,7 @@ export class JobLease {
     const sendsResult = this.job.isMember ? result !== undefined : this.job.extras.keepResultMs > 0;
     if (!this.job.isTracked || sendsResult) return this.done({}, result);
     return this.#settle(async () => {
+      this.#checkSubject();
       if (!(await completions.add(this.job))) throw this.#markNotOwner();
     });
   }
@@ -287,7 +290,7 @@ export class JobLease {
 
   async extend(options: CallOptions): Promise<void> {
     const until = this.at.client.clock.now() + SAFE_TTL_SHARE * this.terms.leaseMs;
-    const { result } = await this.at.execute(this.command('keep', this.terms.leaseMs), options);
+    const { result } = await this.#execute(this.command('keep', this.terms.leaseMs), options);
     // A lease extension can be applied before or after the command that ends the job, so a refused extension is an error only if the job
     // has not ended.
     if (integerOf(result) !== 1 && !this.isEnded) throw this.#markNotOwner();
@@ -338,7 +341,7 @@ export class JobLease {
     const { id, token } = this.job;
     for (let value = this.#nextProgress; value !== null && !this.isEnded; value = this.#nextProgress) {
       this.#nextProgress = null;
-      await this.at.execute({ op: 'progress', name: this.at.key, id, token, value }, {}).catch(() => {});
+      await this.#execute({ op: 'progress', name: this.at.key, id, token, value }, {}).catch(() => {});
     }
     this.#progressSent = null;
   }
@@ -359,8 +362,13 @@ export class JobLease {
 
   /** Sends a command that the lease fences. @throws SmaltiError `REJECTED` if the lease is lost. */
   async send(command: KvPlainCommand, options: CallOptions): Promise<void> {
-    const { result } = await this.at.execute(command, options);
+    const { result } = await this.#execute(command, options);
     if (integerOf(result) !== 1) throw this.#markNotOwner();
+  }
+
+  async #execute(command: KvPlainCommand, options: CallOptions): Promise<Placed> {
+    this.#checkSubject();
+    return await this.at.execute(command, options);
   }
 
   #markNotOwner(): SmaltiError {

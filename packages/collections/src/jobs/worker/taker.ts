@@ -12,7 +12,7 @@ import {
 import { queueObservation, viewOf } from '../../backend/local-view.ts';
 import type { Observation } from '../../backend/state-view.ts';
 import type { CallOptions } from '../../calls/call-options.ts';
-import { integerOf, isFinalError } from '../../calls/results.ts';
+import { integerOf, isFinalError, subjectGuard } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { abortEvent, Deadline, type Listen, Notifier } from '../../waiting/deadline.ts';
@@ -48,6 +48,8 @@ export class Taker {
   readonly #wakeUp = new Notifier();
   #isJobExpected = false;
   #observation: Observation | null = null;
+  /** The observation fails when this signal aborts, so the client's next subject needs a new one. */
+  #observationEnded: AbortSignal | null = null;
   #observerCount = 0;
   /** The number of followers that are `work()` calls. */
   #workerCount = 0;
@@ -73,7 +75,9 @@ export class Taker {
   #addObservers(change: 1 | -1, isWorker: boolean): void {
     this.#observerCount += change;
     if (isWorker) this.#workerCount += change;
-    if (isWorker || this.#observerCount === 0) {
+    const { ended } = this.at.client;
+    if (isWorker || this.#observerCount === 0 || ended !== this.#observationEnded) {
+      this.#observationEnded = ended;
       this.#observation?.close();
       this.#observation = null;
     }
@@ -118,6 +122,7 @@ export class Taker {
     interrupt: Interrupt | null,
   ): Promise<readonly JobLease[]> {
     const deadline = this.#createDeadline(options);
+    const checkSubject = subjectGuard(this.at.client);
     const request = (): Promise<readonly JobLease[]> =>
       this.#requestJobs(count(), interrupt === null, options.signal, deadline);
     if (options.timeoutMs !== undefined) {
@@ -129,6 +134,7 @@ export class Taker {
     const place = this.#waitQueues.join('', null);
     try {
       await place.untilFirst(deadline);
+      checkSubject();
       return await this.whileObserving(async () => {
         for (let minMs = 0; await this.#untilDue(deadline, minMs, interrupt); minMs = MIN_POLL_MS) {
           const leases = await request();
@@ -159,8 +165,10 @@ export class Taker {
   /** Waits until the queue has a due job. Returns false if the wait was interrupted. */
   async #untilDue(deadline: Deadline, minWaitMs: number, interrupt: Interrupt | null): Promise<boolean> {
     const { client } = this.at;
+    const checkSubject = subjectGuard(client);
     // Once this process has left the group, stop waiting. The request that follows then fails with the reason.
     for (let min = minWaitMs; !client.ended.aborted; min = 0) {
+      checkSubject();
       if (interrupt?.holds() === true) return false;
       const { due, suspectDue, time } = this.#queueState;
       // Asking early would take each slot of `queueConcurrency` as it becomes free, and leave none for a suspect.
@@ -197,7 +205,9 @@ export class Taker {
     signal: AbortSignal | undefined,
     deadline: Deadline,
   ): Promise<readonly JobLease[]> {
+    const checkSubject = subjectGuard(this.at.client);
     for (;;) {
+      checkSubject();
       try {
         return await this.#sendUnlessAborted(count, suspect, signal);
       } catch (error) {
@@ -235,6 +245,7 @@ export class Taker {
   async #send(count: number, suspect: boolean): Promise<readonly JobLease[]> {
     const { at, terms } = this;
     const sentAt = at.client.clock.now();
+    const checkSubject = subjectGuard(at.client);
     const result = await ((suspect ? null : this.completions.send([terms, count])) ??
       at
         .execute({ op: 'takejobs', name: at.key, terms, count, suspect }, {})
@@ -242,6 +253,7 @@ export class Taker {
     const { jobs, expired } = decodeTakenJobs(result);
     for (const each of expired) this.#logExpired(each);
     const starts = await Promise.all(jobs.map((job) => this.#leaseStart(job, sentAt)));
+    checkSubject();
     return jobs.map(
       (job, i) =>
         new JobLease(this.#leaseContext, job, effectiveTerms(job.terms, terms), starts[i] ?? sentAt),

@@ -1,7 +1,7 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
 import { effectiveTerms, type JobExtras, NO_TERMS } from '@smalti/keyspace/wire';
 import { badOption, wholeNumber } from '../../calls/option-checks.ts';
-import { isFinalError } from '../../calls/results.ts';
+import { isFinalError, subjectGuard } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import type { Schema, Values } from '../../keys/values.ts';
 import { abortEvent, continuous, Notifier, waitForAny } from '../../waiting/deadline.ts';
@@ -143,6 +143,7 @@ export class Worker<V> {
     const { clock } = this.#taker.at.client;
     const signal = this.#stopSignal;
     const slots = this.#slots;
+    const checkSubject = subjectGuard(this.#taker.at.client);
     const interrupt = {
       // A parked job may resume in the last free slot while the worker waits for jobs.
       holds: () => slots.free <= 0 || (!this.#process.isIsolating && this.#taker.hasSuspects),
@@ -153,6 +154,7 @@ export class Worker<V> {
       for (const command of /* mark: worker-limits */ this.#limitCommands)
         await sendUntilApplied(this.#taker.at, () => command, 'store the limits of the worker', signal);
       while (!signal.aborted) {
+        checkSubject();
         if (slots.free <= 0)
           await slots.changed.until(
             clock,
