@@ -1,8 +1,9 @@
 import { type CallOptions, continuous, Notifier } from '@smalti/collections/backend';
-import { type Clock, type Outcome, onAbort, SmaltiError, type Timer } from '@smalti/core';
+import { type Clock, type Outcome, onAbort, type Random, SmaltiError, type Timer } from '@smalti/core';
 import { SESSION_IDLE_MS } from '@smalti/core/client-session';
 import { abortedError, DEFAULT_CALL_TIMEOUT_MS, InFlightMap } from '@smalti/core/internal';
 import { Fifo, type KvCommand, type KvQuery, overlaps } from '@smalti/keyspace/wire';
+import { CrashBackoff, type Disconnection } from './crash-backoff.ts';
 import type { Link } from './link.ts';
 import { type Answer, type OutgoingRequest, type Reply, toError } from './protocol/frames.ts';
 import { FRAME_BYTES, MAX_CALLS_PER_LANE, MAX_LANE_BYTES } from './protocol/limits.ts';
@@ -25,6 +26,8 @@ const MAX_RENEWAL_OVERDUE_SHARE = 2 / 3;
 const MIN_RENEWAL_WAIT_MS = 100;
 /** A write of this size can hold up a renewal on a slow line. */
 const LARGE_WRITE_BYTES = 32 * 1024;
+const WITHHELD_NOTE =
+  '; the query was withheld, because several nodes were lost while it ran: check in their logs whether it crashes them';
 
 /**
  * A `write` gets a sequence number in the client session. Writes and `strong` reads are sent in call order. A `weak` read and a lease
@@ -74,6 +77,8 @@ interface Call {
   appliedAt: number;
   /** For a resent read: the writes that were called after the read, and whose effects the read must not see. */
   readonly rivals: Call[];
+  /** Null until a custom query has lost a connection. */
+  backoff: CrashBackoff | null;
 }
 
 class Lane {
@@ -101,6 +106,7 @@ interface Session {
 export interface CallsDeps {
   readonly link: Link;
   readonly clock: Clock;
+  readonly random: Random;
   readonly nextId: () => number;
   /** Returns true if every `mirror()` copy has applied the log up to this index. */
   readonly isMirrored: (index: number) => boolean;
@@ -130,6 +136,10 @@ export class Calls {
   };
   /** The calls in flight, in the order in which they were first sent. */
   readonly #sent = new InFlightMap<number, Call>();
+  /** The queries in `#sent` that wait for their backoff, each with the value that `#writeCount` had when the wait began. */
+  readonly #withheld = new Map<Call, number>();
+  /** Counts the writes that were sent, without their repetitions. */
+  #writeCount = 0;
   /** The calls whose callers are waiting. */
   readonly #pending = new InFlightMap<number, Call>();
   /**
@@ -156,8 +166,7 @@ export class Calls {
 
   /** True while a query of a custom state machine is in flight. */
   get hasCustomQuery(): boolean {
-    for (const { spec } of this.#sent.values())
-      if (spec.operation === null && spec.request?.read != null) return true;
+    for (const { spec } of this.#sent.values()) if (isCustomQuery(spec)) return true;
     return false;
   }
 
@@ -220,6 +229,7 @@ export class Calls {
         sequence: 0,
         appliedAt: Number.POSITIVE_INFINITY,
         rivals: [],
+        backoff: null,
       };
       if (link.endReason !== undefined) throw linkEndedError(link.endReason, call);
       if (signal?.aborted) throw abortError(call);
@@ -256,11 +266,12 @@ export class Calls {
 
   connected(): void {
     if (this.#session !== null) this.#deps.link.send({ resumeSession: this.#session.secret });
-    for (const call of this.#sent.values()) if (call.lane !== this.#renewalLane) this.#transmit(call, false);
+    for (const call of this.#sent.values())
+      if (call.lane !== this.#renewalLane && !this.#withheld.has(call)) this.#transmit(call, false);
     this.pump();
   }
 
-  disconnected(): void {
+  disconnected(how: Disconnection): void {
     this.#sessionRequestId = 0;
     for (const call of [...this.#sent.values()].reverse()) {
       const { kind } = call.spec;
@@ -268,6 +279,10 @@ export class Calls {
       else if (call.isSettled || kind === 'page' || kind === 'publish') {
         this.#fail(call, kind === 'publish' ? lostPublishError() : lostPagesError());
         this.#removeFromFlight(call);
+      } else if (isCustomQuery(call.spec) && !this.#withheld.has(call)) {
+        call.backoff ??= new CrashBackoff(this.#deps);
+        call.backoff.disconnected(how);
+        if (call.backoff.isWithheld) this.#withheld.set(call, this.#writeCount);
       }
     }
     for (const call of this.#pending.values())
@@ -310,14 +325,27 @@ export class Calls {
     this.#sendWaiting(this.#ticketLane);
   }
 
-  /** Ends the calls whose default timeout has passed. */
+  /** Ends the calls whose default timeout has passed, and resends the queries whose backoff has. */
   tick(): void {
     const now = this.#deps.clock.now();
     for (const call of this.#pending.values()) {
       if (now < call.calledAt + DEFAULT_CALL_TIMEOUT_MS) break;
-      const since = Math.max(call.calledAt, call.lane.progressAt);
+      const since = this.#withheld.has(call) ? call.calledAt : Math.max(call.calledAt, call.lane.progressAt);
       if (call.timeoutMs === undefined && now >= defaultDeadline(this.#deps.link, since)) this.#expire(call);
     }
+    if (this.#withheld.size > 0) this.#releaseWithheld();
+  }
+
+  #releaseWithheld(): void {
+    for (const [call, writeCount] of this.#withheld) {
+      if (!call.isSettled && call.backoff?.isWithheld) continue;
+      // Later writes do not wait for a withheld query, which must not see them.
+      if (call.spec.kind === 'strong' && writeCount < this.#writeCount) this.#fail(call, overtakenError());
+      this.#withheld.delete(call);
+      if (call.isSettled) this.#removeFromFlight(call);
+      else this.#transmit(call, false);
+    }
+    this.pump();
   }
 
   end(reason: SmaltiError): void {
@@ -375,6 +403,7 @@ export class Calls {
     session.usedAt = now;
     call.sequence = ++session.last;
     session.writes.add(call);
+    this.#writeCount++;
     return true;
   }
 
@@ -435,6 +464,7 @@ export class Calls {
     const { lane } = call;
     call.state = 'settled';
     this.#sent.delete(call.id);
+    this.#withheld.delete(call);
     lane.inFlight--;
     lane.inFlightBytes -= bytesOf(call.spec);
     const writes = this.#session?.writes;
@@ -452,9 +482,7 @@ export class Calls {
     if (!isLate && (isUncertain || (spec.kind !== 'renewal' && !this.#deps.isMirrored(answer.index))))
       return false;
     if (isUncertain || rivals.some(({ appliedAt }) => appliedAt <= answer.index)) {
-      const text =
-        'the connection was lost, and a later write of this client may have overtaken the read; read again';
-      this.#fail(call, new SmaltiError('OVERTAKEN', text, { retryable: true }));
+      this.#fail(call, overtakenError());
       spec.orphaned?.(id, answer);
       return true;
     }
@@ -481,7 +509,8 @@ export class Calls {
       : ', which has no leader, is catching up or is stalled: check that a majority of the nodes is running, and see smalti status';
     const cause = link.isUp ? `waiting for ${link.url}${hint}` : `without a connection (${link.downReason})`;
     const code = outcome === 'unknown' ? 'UNKNOWN_OUTCOME' : link.isUp ? 'TIMEOUT' : 'OFFLINE';
-    const text = `${after} ${cause}${outcome === 'unknown' ? '; the write may still be applied' : ''}`;
+    const note = outcome === 'unknown' ? '; the write may still be applied' : '';
+    const text = `${after} ${cause}${this.#withheld.has(call) ? WITHHELD_NOTE : note}`;
     const details = code === 'TIMEOUT' ? { reason: 'unanswered' } : {};
     this.#fail(call, new SmaltiError(code, text, { outcome, retryable: outcome !== 'unknown', details }));
   }
@@ -538,6 +567,10 @@ function bytesOf({ payload, given }: CallSpec): number {
   return payload.length + (given?.length ?? 0);
 }
 
+function isCustomQuery({ operation, request }: CallSpec): boolean {
+  return operation === null && request?.read != null;
+}
+
 function outcomeOf({ spec: { kind }, state }: Call): Outcome {
   if (kind !== 'write' && kind !== 'renewal' && kind !== 'publish') return 'none';
   return /* mark: call-state */ state === 'waiting' ? 'not-applied' : 'unknown';
@@ -554,6 +587,12 @@ function linkEndedError({ code, message, details }: SmaltiError, call: Call): Sm
 function tooLargeError(call: Call, limit: number): SmaltiError {
   const text = `the call has ${call.spec.payload.length} bytes, but at most ${limit} are allowed (maxCommandBytes)`;
   return new SmaltiError('COMMAND_TOO_LARGE', text, { outcome: outcomeOf(call) });
+}
+
+function overtakenError(): SmaltiError {
+  const text =
+    'the connection was lost, and a later write of this client may have overtaken the read; read again';
+  return new SmaltiError('OVERTAKEN', text, { retryable: true });
 }
 
 function lostPublishError(): SmaltiError {

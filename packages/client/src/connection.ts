@@ -35,10 +35,11 @@ export class Connection {
     const nextId = (): number => ++lastId;
     const link: Link = new Link(platform, options, {
       connected: () => this.#onConnected(),
-      disconnected: () => {
+      disconnected: (how) => {
         this.epoch++;
         link.credentials.fetcher?.cancelRenewal();
-        this.#calls.disconnected();
+        this.#calls.disconnected(how);
+        this.subscriptions.disconnected(how);
       },
       subjectChanged: (reason) => {
         this.#calls.endSubject(reason);
@@ -53,6 +54,7 @@ export class Connection {
       dropped: () => this.status.update(),
       tick: () => {
         this.#calls.tick();
+        this.subscriptions.sendDue();
         this.status.update();
       },
       livenessTimeouts: () => this.#livenessTimeouts(),
@@ -66,6 +68,7 @@ export class Connection {
     this.#calls = new Calls({
       link,
       clock,
+      random: platform.random,
       nextId,
       isMirrored: (index) => /* mark: is-mirrored */ this.mirrors.haveApplied(index),
     });
@@ -173,7 +176,7 @@ export class Connection {
 
   #onConnected(): void {
     this.#calls.resendRenewals();
-    this.subscriptions.connected();
+    this.subscriptions.sendDue();
     this.#calls.connected();
     this.#planTicketRenewal(this.link.welcome);
     this.status.update();

@@ -1,4 +1,5 @@
 import { backoffMs, SmaltiError, type Timer, withJitter } from '@smalti/core';
+import type { Disconnection } from './crash-backoff.ts';
 import { Credentials, type TicketSource } from './credentials.ts';
 import { type Candidate, NodeSearch } from './node-search.ts';
 import type { ClientPlatform, ClientSocket, SocketEvents } from './platform.ts';
@@ -32,7 +33,7 @@ export interface LivenessTimeouts {
 
 export interface LinkEvents {
   connected(): void;
-  disconnected(): void;
+  disconnected(how: Disconnection): void;
   /** Called before `connected` if the new connection belongs to another subject than the last one. */
   subjectChanged(reason: SmaltiError): void;
   /** Called when a connection or an attempt has ended, and another attempt is scheduled. */
@@ -230,7 +231,7 @@ export class Link {
   }
 
   /** Gives up the current node, and tries the next address. The link ends instead if waiting cannot help. */
-  drop(trouble: string | Error): void {
+  drop(trouble: string | Error, isAbrupt = false): void {
     if (this.ended.aborted) return;
     const { clock, random } = this.#platform;
     const { urls } = this.#options;
@@ -244,7 +245,7 @@ export class Link {
     this.lastError = error;
     this.#lastErrorByUrl.set(this.url, error);
     if (lacksTicket) this.#expireDenials();
-    this.#hangUp();
+    this.#hangUp(isAbrupt);
     if (!isRefusal(error)) this.#refusalCounter.reset();
     else if (/* mark: refusal-is-final */ this.#isFinalRefusal(error, isErrorText)) {
       this.close(error);
@@ -285,7 +286,7 @@ export class Link {
     return this.#refusalCounter.add(kind, this.#platform.clock.now());
   }
 
-  #hangUp(): void {
+  #hangUp(isAbrupt = false): void {
     const wasUp = this.isUp;
     const socket = this.#socket;
     this.#epoch++;
@@ -298,7 +299,7 @@ export class Link {
     this.#nodeSearch.stop();
     this.credentials.stopWaiting();
     socket?.close();
-    if (wasUp) this.#events.disconnected();
+    if (wasUp) this.#events.disconnected({ isAbrupt, confirmedAt: this.confirmedAt });
   }
 
   #dial(): void {
@@ -335,7 +336,7 @@ export class Link {
       receiving: current(() => this.#receivePart()),
       received: current((bytes) => this.#receive(bytes)),
       closed: current((error?: Error) => {
-        if (this.isUp) this.drop('the connection was lost');
+        if (this.isUp) this.drop('the connection was lost', true);
         else if (this.credentials.isWaiting) this.drop(TICKET_PENDING_MESSAGE);
         else
           this.drop(
@@ -475,7 +476,7 @@ export class Link {
         MAX_TIMEOUT_FACTOR,
         this.#timeoutFactor * 2 ** (1 / this.#options.urls.length),
       );
-    this.drop(isWaiting ? TICKET_PENDING_MESSAGE : 'the node does not answer');
+    this.drop(isWaiting ? TICKET_PENDING_MESSAGE : 'the node does not answer', true);
   }
 
   #scheduleTick(): void {

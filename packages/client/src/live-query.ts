@@ -2,30 +2,32 @@ import { endWith } from '@smalti/collections/backend';
 import { compareBytes, onAbort } from '@smalti/core';
 import { ClosableIterator } from '@smalti/core/internal';
 import { valueCodec } from '@smalti/machine/internal';
-import type { Subscription, Subscriptions } from './subscriptions.ts';
+import type { Connection } from './connection.ts';
+import { CrashBackoff } from './crash-backoff.ts';
+import type { Subscription } from './subscriptions.ts';
 
 /**
  * Returns the results of a live query on a client. The client asks for each result when its reader does, so no backlog exists, even in the
  * network. Results stay in order across connections, because the link accepts no node that is behind an earlier one.
  */
 export function liveQuery(
-  subscriptions: Subscriptions,
+  connection: Connection,
   query: Uint8Array,
   signal?: AbortSignal,
 ): AsyncIterableIterator<unknown> {
-  const ended = subscriptions.link.subjectEnded;
+  const ended = connection.link.subjectEnded;
   return new ClosableIterator((iterator) => {
     endWith(iterator, { ended }, signal);
-    return generateResults(subscriptions, query, iterator);
+    return generateResults(connection, query, iterator);
   });
 }
 
 async function* generateResults(
-  subscriptions: Subscriptions,
+  { link, subscriptions, platform }: Connection,
   query: Uint8Array,
   iterator: ClosableIterator<unknown>,
 ): AsyncGenerator<unknown> {
-  const { link } = subscriptions;
+  const backoff = new CrashBackoff(platform);
   let id: number | null = null;
   let deliver: ((bytes: Uint8Array) => void) | null = null;
   const unsubscribe = (): void => {
@@ -33,10 +35,12 @@ async function* generateResults(
     id = null;
   };
   const subscription: Subscription = {
+    backoff,
     request: () => ({ observe: query }),
     receive({ answer }) {
       const bytes = answer?.results[0];
       if (bytes === undefined) return;
+      backoff.recordResult();
       // A new connection answers even if the reader is busy. That result could grow old, so the reader subscribes again later.
       if (deliver === null) unsubscribe();
       else deliver(new Uint8Array(bytes));

@@ -52,10 +52,9 @@ export class ServiceClient<Commands, Queries> extends MachineClient<MachineQuery
       queries: callCodec,
       results: valueCodec,
     });
-    const { subscriptions } = connection as Connection;
     this.live = functionsByName((name) => (input: unknown, options: Pick<CallOptions, 'signal'> = {}) => {
       const { signal } = readOptions('a live query', options, { signal: true });
-      return liveQuery(subscriptions, encodeCall(createCall('query', name, input)), signal);
+      return liveQuery(connection as Connection, encodeCall(createCall('query', name, input)), signal);
     });
   }
 }

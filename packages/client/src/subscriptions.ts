@@ -9,6 +9,7 @@ import {
 } from '@smalti/collections/backend';
 import { onAbort, SmaltiError } from '@smalti/core';
 import { Fifo, type KvResult, kvResults, latin1Of } from '@smalti/keyspace/wire';
+import type { CrashBackoff, Disconnection } from './crash-backoff.ts';
 import type { Link } from './link.ts';
 import { type Answer, type Change, type OutgoingRequest, type Reply, toError } from './protocol/frames.ts';
 import { changeBytes, END_OF_ENTRY, FEED_WINDOW_BYTES, MAX_SUBSCRIPTIONS } from './protocol/limits.ts';
@@ -16,6 +17,8 @@ import { encodePlain } from './protocol/plain-value.ts';
 
 /** A long-lived request, which is sent again on every new connection. */
 export interface Subscription {
+  /** Present if the request runs the application's code on the node. */
+  readonly backoff?: CrashBackoff;
   /** Returns the request for the current connection. */
   request(): OutgoingRequest;
   receive(reply: Reply): void;
@@ -31,6 +34,8 @@ export class Subscriptions {
   readonly link: Link;
   readonly #nextId: () => number;
   readonly #byId = new Map<number, Subscription>();
+  /** The subscriptions that have not been sent on the current connection. */
+  #unsent = new Map<number, Subscription>();
 
   constructor(link: Link, nextId: () => number) {
     this.link = link;
@@ -49,17 +54,24 @@ export class Subscriptions {
     else if (this.#byId.size >= MAX_SUBSCRIPTIONS) subscription.fail(tooManySubscriptions());
     else {
       this.#byId.set(id, subscription);
-      if (link.isUp) this.#send(id, subscription);
+      this.#unsent.set(id, subscription);
+      this.#sendIfDue(id, subscription);
     }
     return id;
   }
 
   remove(id: number): void {
-    if (this.#byId.delete(id)) this.link.send({ id, cancel: true });
+    if (this.#byId.delete(id) && !this.#unsent.delete(id)) this.link.send({ id, cancel: true });
   }
 
-  connected(): void {
-    for (const [id, subscription] of this.#byId) this.#send(id, subscription);
+  /** Must be called on each new connection, and at each tick. */
+  sendDue(): void {
+    for (const [id, subscription] of this.#unsent) this.#sendIfDue(id, subscription);
+  }
+
+  disconnected(how: Disconnection): void {
+    for (const [id, { backoff }] of this.#byId) if (!this.#unsent.has(id)) backoff?.disconnected(how);
+    this.#unsent = new Map(this.#byId);
   }
 
   receive(reply: Reply): void {
@@ -79,10 +91,13 @@ export class Subscriptions {
   end(reason: SmaltiError): void {
     const all = [...this.#byId.values()];
     this.#byId.clear();
+    this.#unsent.clear();
     for (const subscription of all) subscription.fail(reason);
   }
 
-  #send(id: number, subscription: Subscription): void {
+  #sendIfDue(id: number, subscription: Subscription): void {
+    if (!this.link.isUp || subscription.backoff?.isWithheld) return;
+    this.#unsent.delete(id);
     const request = subscription.request();
     this.link.send(
       { id, ...request },

@@ -62,6 +62,8 @@ export const faultyService = defineService({
     size: ({ rows }) => rows.size,
     id: ({ rows }, key: string) => rows.get(key)?.slice(0, 36),
     loop,
+    /** Ends the process while the row exists. */
+    crashOn: ({ rows }, key: string) => rows.has(key) && process.kill(process.pid, 'SIGKILL'),
     /** The log would count the same fault under the name of the command as a repeat. */
     readAndLeaveRejection: leaveRejection,
   },

@@ -161,6 +161,37 @@ describe('a service on three processes', { timeout: 180_000 }, () => {
     expect(nodes.map(({ output }) => output).join()).toContain('the command crash is not run again');
   });
 
+  it('serves again under a supervisor while a live query crashes every node that runs it', async () => {
+    const { nodes, flags } = await startService({});
+    const [viewer, backend] = [await connect(...nodes), await connect(...nodes)];
+    const results = viewer.live.crashOn('fatal');
+    await results.next();
+    const next = results.next();
+    let [crashes, writesSinceCrash] = [0, 0];
+    const supervisor = setInterval(() => {
+      for (const node of nodes.filter(({ alive }) => !alive)) {
+        [crashes, writesSinceCrash] = [crashes + 1, 0];
+        node.launch(flags);
+      }
+    }, 50);
+    try {
+      await backend.commands.fill({ key: 'fatal', length: 36 }, CALL_OPTIONS);
+      // Without a backoff, the viewer ends a node as soon as the group has a quorum, so all three never serve together.
+      const isServing = async () => {
+        const statuses = await Promise.all(nodes.map((node) => node.status().catch(() => null)));
+        if (crashes < 3 || !statuses.every((status) => status?.online)) return false;
+        await backend.commands.fill({ key: 'other', length: 36 }, CALL_OPTIONS);
+        return ++writesSinceCrash >= 50;
+      };
+      await until('all nodes have stayed up for 50 writes', isServing, 150_000);
+      expect(crashes).toBeLessThan(10);
+    } finally {
+      clearInterval(supervisor);
+    }
+    await viewer.close();
+    expect(await next).toMatchObject({ done: true });
+  });
+
   it('is restored from a backup, restored to a time and recovered by a configuration without handlers', async () => {
     const { cluster, nodes, leader, client, config, archive, backupFile, smalti, backUp } =
       await startService({ timing: SLOW_ELECTIONS }, {}, true);

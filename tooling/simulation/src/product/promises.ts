@@ -375,7 +375,8 @@ export const PROMISES = {
   'live-queries-follow': {
     subject: 'Services',
     text: 'A live query yields only committed results, never goes back in time, and reaches the newest result, also after a failover.',
-    conditions: 'It may skip results in between.',
+    conditions:
+      'It may skip results in between. After two lost connections, a client withholds it for up to 2 minutes.',
   },
 } satisfies Record<string, ProductPromise>;
 

@@ -1,3 +1,4 @@
+import type { SmaltiClient } from 'smalti';
 import type { App } from '../app.ts';
 import type { Cluster } from '../cluster.ts';
 import { MAX_RECOVERY_MS } from '../world.ts';
@@ -7,6 +8,9 @@ import type { Ledger } from './ledger.ts';
 
 /** In a calm cluster, a waiting reader gets a change within this time, even if its node closes. */
 const MAX_LIVE_DELAY_MS = 5_000;
+/** A client may withhold a live query for this long after its second lost connection, and twice as long after each further one. */
+const FIRST_WITHHOLD_MS = 2_000;
+const MAX_WITHHOLD_MS = 120_000;
 
 interface LiveReader {
   readonly app: App;
@@ -15,6 +19,8 @@ interface LiveReader {
   text: string | null;
   /** When the reader asked for its next result; infinite while it is busy. */
   waitsSince: number;
+  /** The latest time at which the backoff of the reader's client can end. */
+  withheldUntil: number;
 }
 
 /** Runs queries and live queries, and compares their results with the revisions of the ledger. */
@@ -56,9 +62,14 @@ export class Readers {
         selection: drawSelection(app),
         text: null,
         waitsSince: this.#cluster.world.sim.now,
+        withheldUntil: 0,
       };
       this.#live.add(reader);
-      await this.#readResults(reader).finally(() => this.#live.delete(reader));
+      const unlisten = app.isMember ? null : this.#countLosses(reader);
+      await this.#readResults(reader).finally(() => {
+        unlisten?.();
+        this.#live.delete(reader);
+      });
     }
   }
 
@@ -76,6 +87,17 @@ export class Readers {
         (each) => each.app.isOpen && this.#predates(each, this.#ledger.newest),
       );
       return stale === undefined ? null : `${describe(stale)}, and misses a change`;
+    });
+  }
+
+  #countLosses(reader: LiveReader): () => void {
+    const client = reader.app.smalti as SmaltiClient;
+    let [losses, previous] = [0, client.connection.state];
+    return client.onConnectionChange(({ state }) => {
+      if (state === 'reconnecting' && previous !== state && ++losses >= 2)
+        reader.withheldUntil =
+          this.#cluster.world.sim.now + Math.min(MAX_WITHHOLD_MS, FIRST_WITHHOLD_MS * 2 ** (losses - 2));
+      previous = state;
     });
   }
 
@@ -109,7 +131,10 @@ export class Readers {
   #checkFreshness(reader: LiveReader): void {
     const [{ world, calm }, { app }] = [this.#cluster, reader];
     const since = world.sim.now - MAX_LIVE_DELAY_MS;
-    const isDue = calm.isSince(since) && app.isOpen && Math.max(app.readyAt, app.backlogUntil) < since;
+    const isDue =
+      calm.isSince(since) &&
+      app.isOpen &&
+      Math.max(app.readyAt, app.backlogUntil, reader.withheldUntil) < since;
     if (isDue && this.#predates(reader, this.#ledger.revisionAt(since)))
       world.fail('live-queries-follow', `${describe(reader)}, and misses a change`);
   }
@@ -136,7 +161,7 @@ function drawSelection({ random }: App): Selection {
   ]);
 }
 
-function describe({ app, selection, text }: Omit<LiveReader, 'waitsSince'>): string {
+function describe({ app, selection, text }: Pick<LiveReader, 'app' | 'selection' | 'text'>): string {
   const result = text === null ? 'no result' : `"${text.replaceAll(/ +/g, ' ').slice(0, 200)}"`;
   return `the query ${JSON.stringify(selection)} of ${app.id} has returned ${result}`;
 }
