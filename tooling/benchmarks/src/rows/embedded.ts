@@ -104,15 +104,21 @@ export function sizesRow(builds: readonly Build[]): Row {
   };
 }
 
-/** Compares each kind of machine with `defineMachine` of release 0.5.0, which runs once in a round. */
-export function machinesRow(builds: readonly Build[]): Row {
-  // The members generate their own commands.
-  const work: Work = { inFlight: 256, bytes: 0 };
-  const lines = Object.keys(ORDER_MACHINES);
-  async function measureMachine(machine: string, folder: string, size: RunSize): Promise<Measured> {
-    const command = nodeCommandLine('order-member.ts', machine, folder);
-    return (await measure(command, ROOT, new Map([[machine, work]]), size)).get(machine) as Measured;
-  }
+/** The members generate their own commands. */
+const ORDER_WORK: Work = { inFlight: 256, bytes: 0 };
+
+async function measureMachine(machine: string, folder: string, size: RunSize): Promise<Measured> {
+  const command = nodeCommandLine('order-member.ts', machine, folder);
+  return (await measure(command, ROOT, new Map([[machine, ORDER_WORK]]), size)).get(machine) as Measured;
+}
+
+/** Compares the kinds of machine in `lines` with one kind of a release, which runs once in a round. */
+function compareMachines(
+  builds: readonly Build[],
+  lines: readonly string[],
+  baseline: keyof typeof ORDER_MACHINES,
+  release: string,
+): Omit<Row, 'name'> {
   const current = builds.map(
     ({ name, about, root }): Contender => ({
       name,
@@ -127,22 +133,32 @@ export function machinesRow(builds: readonly Build[]): Row {
     }),
   );
   const released: Contender = {
-    name: 'defineMachine of 0.5.0',
+    name: `${baseline} of ${release}`,
     about: 'the recorded bundle of that release',
     needs: [],
     async measure(size) {
-      const measured = await withRelease('0.5.0', (folder) => measureMachine('defineMachine', folder, size));
+      const measured = await withRelease(release, (folder) => measureMachine(baseline, folder, size));
       return new Map(lines.map((line) => [line, measured]));
     },
   };
   return {
-    name: 'machines',
-    title: `Custom state machines, objects of six fields, ${work.inFlight} in flight on the leader, three processes`,
+    title: `Custom state machines, objects of six fields, ${ORDER_WORK.inFlight} in flight on the leader, three processes`,
     unit: 'a second',
     each: 'command',
     lines,
     contenders: [...current, released],
   };
+}
+
+export function machinesRow(builds: readonly Build[]): Row {
+  return {
+    name: 'machines',
+    ...compareMachines(builds, Object.keys(ORDER_MACHINES), 'defineMachine', '0.5.0'),
+  };
+}
+
+export function serviceReleaseRow(builds: readonly Build[]): Row {
+  return { name: 'service-release', ...compareMachines(builds, ['defineService'], 'defineService', '0.6.0') };
 }
 
 export function groupsRow(builds: readonly Build[]): Row {

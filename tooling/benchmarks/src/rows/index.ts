@@ -10,10 +10,11 @@ import {
   restartRow,
 } from './catch-up.ts';
 import { checkpointManyRow, checkpointRow } from './checkpoint.ts';
-import { embeddedRow, groupsRow, machinesRow, sizesRow } from './embedded.ts';
+import { embeddedRow, groupsRow, machinesRow, serviceReleaseRow, sizesRow } from './embedded.ts';
 import { jobBacklogRow, jobsRow } from './jobs.ts';
 import { joinLinkRow } from './join-link.ts';
 import { keysRow, manyKeysRow } from './keys.ts';
+import { liveViewersRow } from './live-viewers.ts';
 import { bulkLoadRow, largeBulkLoadRow } from './load.ts';
 import { locksRow } from './locks.ts';
 import { nodesRow } from './nodes.ts';
@@ -52,6 +53,8 @@ export function allRows(builds: readonly Build[], scaleSteps: readonly string[] 
     restartCheckpointRow,
     restartManyRow,
     machinesRow,
+    serviceReleaseRow,
+    liveViewersRow,
     setReleaseRow,
     busyWriteRow,
     busyFailoverRow,
