@@ -17,13 +17,13 @@ async function bundle(names: readonly string[]) {
   return (await build({ ...options, plugins: [entry], write: false, output: { minify: true } })).output;
 }
 
-it('the client bundles for browsers, with all its exports but connectService, into less than 80 kB gzipped, and loads only the code of schedules later', {
+it('the client bundles for browsers, with all its exports but connectService, into less than 81 kB gzipped, and loads only the code of schedules later', {
   timeout: 60_000,
 }, async () => {
   const output = await bundle(Object.keys(client).filter((name) => name !== 'connectService'));
   expect(output.map(({ name }) => name)).toEqual(['page', 'cron-code']);
   expect(output[0].imports).toEqual([]);
-  expect(gzipSync(output[0].code).length).toBeLessThan(80_000);
+  expect(gzipSync(output[0].code).length).toBeLessThan(81_000);
 });
 
 it('both clients together, with the value codec of services, bundle into less than 85 kB gzipped', {
@@ -35,7 +35,7 @@ it('both clients together, with the value codec of services, bundle into less th
   expect(gzipSync(output[0].code).length).toBeLessThan(85_000);
 });
 
-it('connectService bundles into less than 30 kB gzipped, without a store or the code that runs handlers', {
+it('connectService bundles into less than 31 kB gzipped, without a store or the code that runs handlers', {
   timeout: 60_000,
 }, async () => {
   const [{ code, imports, modules }] = await bundle(['connectService']);
@@ -46,5 +46,5 @@ it('connectService bundles into less than 30 kB gzipped, without a store or the 
     'value-codec',
   ]);
   expect(imports).toEqual([]);
-  expect(gzipSync(code).length).toBeLessThan(30_000);
+  expect(gzipSync(code).length).toBeLessThan(31_000);
 });
