@@ -183,7 +183,8 @@ describe.each(['unpaged', 'paged'])('a service, %s,', (mode) => {
     });
     const slow = call(script, 'ann');
     expect(replica.round(put('a', 3), slow, dump)).toEqual(['stored']);
-    expect(replica.hooks.pauseMs()).toBe(3 * 260 + 25);
+    expect(replica.waitMs(slow)).toBe(3 * 260 + 25);
+    replica.now += 3 * 260 + 25;
     expect(replica.round(slow, dump)).toEqual(['time-limit']);
     const quick = call(() => 'quick', 'ann');
     expect(replica.round(slow, quick, dump)).toEqual(['time-limit', 'time-limit', [['a', 3]]]);
@@ -251,19 +252,20 @@ describe('a round', () => {
     const lasting = (ms: number) => call(() => (replica.now += ms));
     for (let turn = 0; turn < 10; turn++) {
       replica.round(lasting(25));
-      expect(replica.hooks.pauseMs()).toBe(0);
+      expect(replica.hooks.turns().isPaused()).toBe(false);
       replica.ask(lasting(25)).settle();
     }
     expect(replica.round(lasting(240))).toEqual([740]);
-    expect(replica.hooks.pauseMs()).toBe(3 * 240 + 25);
+    expect(replica.waitMs(lasting(0))).toBe(3 * 240 + 25);
+    replica.now += 1000;
     const [first, second] = replica.ask(lasting(240), lasting(0)).settle() as [number, number];
     expect(second - first).toBe(3 * 240 + 25);
   });
 
-  it('keeps a long pause when a shorter one follows', () => {
+  it('lengthens a pause by that of a block during it', () => {
     const replica = new ServiceReplica(service);
     for (const ms of [240, 80]) replica.round(call(() => (replica.now += ms)));
-    expect(replica.hooks.pauseMs()).toBe(3 * 240 + 25 - 80);
+    expect(replica.waitMs(dump)).toBe(3 * (240 + 80) + 25 - 80);
   });
 
   it('ends after a stack overflow, and after a caught failure of a write', () => {
@@ -362,11 +364,11 @@ describe('a query of a service', () => {
     replica.ask(null, slow, faulty, raw('none'), raw('double', 'x'), raw('double', 2));
     expect(replica.settle()).toEqual([
       'ENCODING',
-      'TIMEOUT',
-      'exception',
       'unknown-query',
       'invalid-input',
       4,
+      'TIMEOUT',
+      'exception',
     ]);
   });
 

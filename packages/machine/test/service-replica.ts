@@ -70,6 +70,11 @@ export class ServiceReplica {
     return { command, context: this.context, mayRun };
   }
 
+  /** Returns how long a command must wait for a pause, or null if it is quick. */
+  waitMs(call: unknown): number | null {
+    return this.hooks.turns().waitMs(undefined as never, this.roundCall(call).command);
+  }
+
   /** Prepares and applies one round. Returns each result, or the reason of a rejection. */
   round(...calls: unknown[]): unknown[] {
     return this.apply(

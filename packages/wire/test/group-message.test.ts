@@ -87,7 +87,13 @@ const EXAMPLES = {
   'vote-reply': { type: 'vote-reply', term: 4, granted: false, doubtful: true, clock: 1_700_000_000_000 },
   'read-index': { type: 'read-index', term: 4, id: 77 },
   'read-index-reply': { type: 'read-index-reply', term: 4, id: 77, index: 9, stamp: 1_700_000_000_000 },
-  forward: { type: 'forward', term: 4, id: 5, envelopes: [new Uint8Array([9]), new Uint8Array([8, 7])] },
+  forward: {
+    type: 'forward',
+    term: 4,
+    id: 5,
+    envelopes: [new Uint8Array([9]), new Uint8Array([8, 7])],
+    barriers: true,
+  },
   'forward-reply': {
     type: 'forward-reply',
     term: 4,
@@ -210,7 +216,7 @@ describe('group messages', () => {
         "birth": "0defbeadde72070a030405061001",
         "catch-up": "0defbeadde7a24080710081809200228ac02300638ad0240b6024a030ac8015202030658b1026203010203",
         "checkpoint-report": "0defbeaddec2013608bc05122005050505050505050505050505050505050505050505050505050505050505051801200228a106308a0538094598badcfe",
-        "forward": "0defbeadde620b080410051a01091a020807",
+        "forward": "0defbeadde620d080410051a01091a0208072001",
         "forward-reply": "0defbeadde6a0e08041005180a2001280232026e6f",
         "greeting": "0defbeaddef20116080b12080102030405060708180622026e3122026e32",
         "heartbeat": "0defbeadde22180803100a180b200c280da0010ba8010a980380d095ffbc31",

@@ -52,7 +52,7 @@ export class CallCounts {
     if (error === undefined) this.#add('query', name, 'ok');
     if (!(error instanceof SmaltiError)) return;
     if (error.cause instanceof RejectCommand) this.#add('query', name, outcomeOf(error.cause));
-    else if (error.code === 'TIMEOUT') this.#add('query', name, ServiceReason.timeLimit);
+    else if (error.details?.reason === 'query-limit') this.#add('query', name, ServiceReason.timeLimit);
   }
 
   #add(kind: Kind, name: string, outcome: string): void {

@@ -15,13 +15,12 @@ import type { CallerOptions, ServiceDeclaration, ServiceDefinition } from './typ
  *
  * The result is the definition that you pass as the option `machine`.
  *
- * A call that exceeds its [time limit](docs/reference/services.md#limits) runs once more, alone, before it fails. That delays all calls by
- * about ten time limits. With paging, a call that the disk slows gets three more runs, each with a warmer cache. A terminated handler runs
+ * A call that exceeds its [time limit](docs/reference/services.md#limits) runs once more, alone, before it fails. Each run blocks its
+ * node. With paging, a call that the disk slows gets three more runs, each with a warmer cache. A terminated handler runs
  * no `finally` block.
  *
  * For the next 10 seconds, that caller's calls of the handler fail without a run, and its live queries wait. Calls without a caller count
- * as one caller's if their input is equal. After handlers have blocked a node for about a third of the limit or more, that node starts none
- * for three times as long.
+ * as one caller's if their input is equal. [Slow calls](docs/reference/services.md#slow-calls) take turns, so that quick ones can pass.
  *
  * On Node.js, `process.exit()` throws in a command or a query. If a promise that a handler has created rejects, the node only logs that,
  * for the first 50,000 promises of a call. Smalti cannot contain an exhausted heap, an `exit` that was imported by name, an exception in a

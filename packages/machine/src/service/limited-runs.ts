@@ -1,30 +1,40 @@
 import { compareBytes } from '@smalti/core';
 import { type ServiceHost, ServiceReason } from '@smalti/core/internal';
+import type { CallKind } from '../call-input.ts';
 import type { HandlerScope } from '../machine-map.ts';
 import type { ServiceCall } from './codecs.ts';
 import { type Failure, FaultLog, toFailure } from './failures.ts';
-import { type RunKind, ServiceSlice, type SliceOptions, START_WINDOW } from './service-slice.ts';
+import { Flows, type Source } from './flows.ts';
+import { Pauses } from './pauses.ts';
+import { type RunKind, ServiceSlice, type SliceOptions } from './service-slice.ts';
 
-/** Handlers that block one turn of the event loop for this part of the time limit cause a pause. A shorter block never makes a leader count as slow. */
-const LONG_BLOCK = 0.32;
-
-/** After a long block, no handler starts for this multiple of the blocked time, so that most heartbeats are punctual. */
-const PAUSE_FACTOR = 3;
 /** The first overrun of a call may be due to a stall of the process. */
 const MAX_OVERRUNS = 2;
 /** This many overruns of a call do not count if the disk caused them. Each leaves more chunks in the cache. */
 const MAX_DISK_OVERRUNS = 3;
 const SUSPECT_MS = 10_000;
-const MAX_SUSPECTS = 32;
+const MAX_SUSPECTS = 128;
+/** The record of a flow lasts this many time limits, so that it outlasts any pause. */
+const RECORD_LIMITS = 40;
 
 /** Supplies the calls of one time slice. The watchdog may terminate each method at any point, so none may change shared state. */
 export interface Batch<Outcome> extends SliceOptions {
   /** Returns null to end the time slice. */
   callAt(index: number): ServiceCall | null;
+  /** A batch without this method belongs to no flow. */
+  sourceAt?(index: number): Source;
   /** @param beforeRead throws once the call is out of time. */
   run(call: ServiceCall, index: number, beforeRead: () => void): Outcome;
   /** Returns the outcome of a call whose run has thrown or timed out. */
   fail(call: ServiceCall, failure: Failure): Outcome;
+}
+
+/** A handler has run for `ms`, as measured inside the watchdog. */
+interface TimedRun {
+  readonly flows: Pick<Flows<unknown>, 'record'> | undefined;
+  readonly call: ServiceCall;
+  readonly source: Source;
+  readonly ms: number;
 }
 
 /** A call is a suspect for some time after an overrun. */
@@ -34,25 +44,38 @@ interface Suspect {
   overruns: number;
   diskOverruns: number;
   until: number;
+  /** True once the call has ended in time. */
+  isCleared?: boolean;
 }
 
 /** Runs the user's code within the time limit. The calls of a time slice share one use of the watchdog, which costs about 250 µs. */
 export class LimitedRuns {
   readonly host: ServiceHost;
   readonly faults: FaultLog;
+  readonly pauses: Pauses<TimedRun>;
   readonly #logWarning: HandlerScope['warn'];
   readonly #warnings = new Map<string, string>();
   #suspects: Suspect[] = [];
-  /** Handlers have run for this long in the current turn of the event loop, without a pause for it. */
-  #blockedMs = 0;
-  #pausedUntil = Number.NEGATIVE_INFINITY;
-  /** The kinds resume in this order after a pause. The kind that has caused it comes last, so that it cannot starve the others. */
-  #resumeOrder: readonly RunKind[] = ['command', 'query', 'action'];
+  readonly #flows: Partial<
+    Record<RunKind, Pick<Flows<unknown>, 'record' | 'reclassify' | 'sweep' | 'hasLongCalls'>>
+  > = {};
 
   constructor(host: ServiceHost, logWarning: HandlerScope['warn']) {
     this.host = host;
     this.faults = new FaultLog(host);
     this.#logWarning = logWarning;
+    this.pauses = new Pauses(host, (kind) => this.#flows[kind]?.hasLongCalls === true);
+  }
+
+  /** Creates the queue in which the calls of this kind wait. Their runs are recorded there from now on. */
+  createFlows<Item>(kind: CallKind): Flows<Item> {
+    const flows = new Flows<Item>({
+      recordMs: RECORD_LIMITS * this.host.maxMs,
+      pauseMs: () => this.pauses.longMs(kind),
+      isBarred: (call) => this.#isBarred(kind, call),
+    });
+    this.#flows[kind] = flows;
+    return flows;
   }
 
   /** Logs a warning after the time slice, so that the watchdog never terminates the logger. */
@@ -60,17 +83,10 @@ export class LimitedRuns {
     this.#warnings.set(subject, text);
   };
 
-  /** Returns how long no such call may start. */
-  pauseMs(kind: RunKind): number {
-    const { clock, maxMs } = this.host;
-    const delayMs = (this.#resumeOrder.indexOf(kind) / 2) * START_WINDOW * maxMs;
-    return Math.max(0, this.#pausedUntil + delayMs - clock.now());
-  }
-
   /** Runs one time slice, and returns the outcomes of the first calls. A call without an outcome must be offered again. */
   run<Outcome>(batch: Batch<Outcome>): Outcome[] {
-    const { clock, pagedReads } = this.host;
-    this.#suspects = this.#suspects.filter(({ until }) => until > clock.now()).slice(-MAX_SUSPECTS);
+    const { pagedReads } = this.host;
+    this.#sweep();
     const needsDisk = this.#suspects.some((each) => each.diskOverruns > 0 && each.overruns < MAX_OVERRUNS);
     const slice = new ServiceSlice(this.host, batch, needsDisk);
     const outcomes: Outcome[] = [];
@@ -79,15 +95,22 @@ export class LimitedRuns {
       failures.push([call.name, failure]);
       return batch.fail(call, failure);
     };
-    const isFinished = slice.watch(() => this.#runCalls(batch, slice, outcomes, fail));
+    const runs: TimedRun[] = [];
+    const flows = batch.sourceAt && this.#flows[batch.kind];
+    const endRun = (call: ServiceCall, index: number): void => {
+      runs.push({ flows, call, source: batch.sourceAt?.(index), ms: slice.callMs });
+    };
+    const isFinished = slice.watch(() => this.#runCalls(batch, slice, outcomes, fail, endRun));
+    const { current } = slice;
+    const isOverrun = (!isFinished || slice.hasOverrun) && current?.index === outcomes.length;
+    if (isOverrun) endRun(current.call, current.index);
     slice.catchRejections(this.faults, failures);
     // A termination or a stack overflow may have interrupted an update of the cache.
     if (!isFinished || failures.some(([, failure]) => isStackOverflow(failure))) pagedReads?.clearCache();
-    this.#countBlock(batch.kind, slice.blockedMs);
-    if (!isFinished || slice.hasOverrun) {
-      const call = slice.current?.index === outcomes.length ? slice.current.call : null;
-      if (call !== null && this.#countOverrun(batch.kind, call, slice.isDiskBound))
-        outcomes.push(fail(call, this.#timeoutOf(batch.kind, call)));
+    this.#record(runs, this.pauses.count(batch.kind, slice.blockedMs, runs));
+    if (isOverrun && this.#countOverrun(batch.kind, current.call, slice.isDiskBound)) {
+      outcomes.push(fail(current.call, this.#timeoutOf(batch.kind, current.call)));
+      flows?.reclassify(current.call, batch.sourceAt?.(current.index));
     }
     for (const [name, failure] of failures) this.faults.report(name, failure);
     for (const [subject, text] of this.#warnings) this.#logWarning(subject, text);
@@ -108,20 +131,24 @@ export class LimitedRuns {
     return outcome ?? this.#timeoutOf(kind, call);
   }
 
-  /** The time slices of one turn add up, as when many actions start together. */
-  #countBlock(kind: RunKind, ms: number): void {
-    const { clock, scheduler, maxMs } = this.host;
-    if (this.#blockedMs === 0 && ms > 0)
-      scheduler.nextTurn(() => {
-        this.#blockedMs = 0;
-      });
-    this.#blockedMs += ms;
-    if (this.#blockedMs < LONG_BLOCK * maxMs) return;
-    const until = clock.now() + PAUSE_FACTOR * this.#blockedMs;
-    this.#blockedMs = 0;
-    if (until <= this.#pausedUntil) return;
-    this.#pausedUntil = until;
-    this.#resumeOrder = [...this.#resumeOrder.filter((each) => each !== kind), kind];
+  /** Drops the expired suspects and records. */
+  #sweep(): void {
+    const now = this.host.clock.now();
+    // A call may wait through many pauses for its second run, and must keep its count.
+    const untilOf = ({ overruns, until }: Suspect) =>
+      overruns < MAX_OVERRUNS ? Math.max(until, this.pauses.until + SUSPECT_MS) : until;
+    this.#suspects = this.#suspects
+      .filter((each) => !each.isCleared && untilOf(each) > now)
+      .slice(-MAX_SUSPECTS);
+    this.#flows.command?.sweep(now);
+    this.#flows.query?.sweep(now);
+  }
+
+  /** The run that is blamed for a pause may belong to an earlier time slice. */
+  #record(runs: readonly TimedRun[], blamed: TimedRun | null): void {
+    const now = this.host.clock.now();
+    for (const run of runs) if (run !== blamed) run.flows?.record(run.call, run.source, run.ms, false, now);
+    blamed?.flows?.record(blamed.call, blamed.source, blamed.ms, true, now);
   }
 
   #timeoutOf(kind: RunKind, { name }: ServiceCall): Failure {
@@ -134,6 +161,7 @@ export class LimitedRuns {
     slice: ServiceSlice,
     outcomes: Outcome[],
     fail: Batch<Outcome>['fail'],
+    endRun: (call: ServiceCall, index: number) => void,
   ): void {
     const { kind } = batch;
     for (let index = 0; ; index++) {
@@ -152,14 +180,16 @@ export class LimitedRuns {
         const outcome = batch.run(call, index, slice.beforeRead);
         if (slice.hasOverrun) return;
         outcomes.push(outcome);
+        endRun(call, index);
       } catch (thrown) {
         if (slice.hasOverrun) return;
         const failure = toFailure(`the ${kind} ${call.name}`, thrown);
         outcomes.push(fail(call, failure));
+        endRun(call, index);
         if (isStackOverflow(failure)) return;
       }
       if (suspect !== undefined) {
-        suspect.until = Number.NEGATIVE_INFINITY;
+        suspect.isCleared = true;
         return;
       }
     }
@@ -171,9 +201,9 @@ export class LimitedRuns {
    */
   #isBarred(kind: RunKind, { name, caller, input }: ServiceCall): boolean {
     return this.#suspects.some(
-      ({ call, ...suspect }) =>
-        suspect.overruns >= MAX_OVERRUNS &&
-        suspect.kind === kind &&
+      ({ call, overruns, kind: barredKind }) =>
+        overruns >= MAX_OVERRUNS &&
+        barredKind === kind &&
         call.name === name &&
         call.caller === caller &&
         (caller !== '' || compareBytes(call.input, input) === 0),
@@ -197,7 +227,7 @@ export class LimitedRuns {
     if (isDiskBound && suspect.diskOverruns < MAX_DISK_OVERRUNS) suspect.diskOverruns += 1;
     else suspect.overruns += 1;
     // With a long time limit, the pause alone would outlast the record.
-    suspect.until = this.host.clock.now() + this.pauseMs(kind) + SUSPECT_MS;
+    suspect.until = this.host.clock.now() + this.pauses.longMs(kind) + SUSPECT_MS;
     return suspect.overruns >= MAX_OVERRUNS;
   }
 }

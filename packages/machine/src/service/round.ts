@@ -1,5 +1,6 @@
 import type { ApplyContext } from '@smalti/core';
-import { type RoundCall, type ServiceHost, ServiceReason } from '@smalti/core/internal';
+import type { SessionKey } from '@smalti/core/client-session';
+import { type CommandTurns, type RoundCall, type ServiceHost, ServiceReason } from '@smalti/core/internal';
 import type { HandlerTable } from '../handler-table.ts';
 import { createState, MapWriter } from '../machine-map.ts';
 import { validateValue } from '../value-codec.ts';
@@ -14,6 +15,7 @@ import {
   serviceCall,
 } from './codecs.ts';
 import { type Failure, OwnRejection } from './failures.ts';
+import type { Source } from './flows.ts';
 import type { Batch, LimitedRuns } from './limited-runs.ts';
 import { CallFlag } from './raw-call.ts';
 import {
@@ -32,6 +34,11 @@ export const NOT_RUN: Failure = {
   reason: ServiceReason.notRun,
   message:
     'the command was not run: a service takes only single calls, so use execute instead of feed or executeMany',
+};
+const SHED: Failure = {
+  reason: ServiceReason.notRun,
+  message:
+    'the command was not run, because slow commands have filled the queue of the leader (maxPendingBytes): send fewer at once, or make the handler faster',
 };
 /** Takes the place of a command for which no handler may run. */
 const NO_CALL = serviceCall('', NO_INPUT, 0, '');
@@ -75,7 +82,7 @@ export class Round implements Batch<Uint8Array> {
   prepare(): Uint8Array[] {
     try {
       const commands = this.#deps.runs.run(this);
-      while (this.#calls[commands.length]?.mayRun === false) commands.push(this.fail(NO_CALL, NOT_RUN));
+      while (this.#calls[commands.length]?.mayRun === false) commands.push(this.#failUnrun(commands.length));
       return commands;
     } finally {
       // A terminated run has not closed its scope.
@@ -87,20 +94,15 @@ export class Round implements Batch<Uint8Array> {
   callAt(index: number): Call | null {
     const call = this.#calls[index];
     if (call === undefined || this.#remainingLogBytes <= 0 || this.#lastScope?.isTorn) return null;
-    if (!call.mayRun) return NO_CALL;
-    try {
-      const decoded = asCall(decodeCommand(call.command)) ?? NO_CALL;
-      const builtIn = decodeTaskCall(decoded);
-      if (builtIn === null) return decoded;
-      if (builtIn[0] !== '@fire') return { ...decoded, builtIn };
-      return { ...decoded, builtIn, name: String(builtIn[1].name), caller: FIRING_CALLER };
-    } catch {
-      return NO_CALL;
-    }
+    return call.mayRun ? decodeCall(call.command) : NO_CALL;
+  }
+
+  sourceAt(index: number): Source {
+    return this.#calls[index]?.session;
   }
 
   run(call: Call, index: number, beforeRead: () => void): Uint8Array {
-    if (call === NO_CALL) return this.fail(call, NOT_RUN);
+    if (call === NO_CALL) return this.#failUnrun(index);
     const { fork, runs } = this.#deps;
     const scope = new WriteSet(fork, runs.warn, beforeRead, this.#host.maxCommandBytes);
     this.#lastScope = scope;
@@ -133,6 +135,10 @@ export class Round implements Batch<Uint8Array> {
       command = encodeRejection(name.slice(0, length), reason.slice(0, length), message.slice(0, length));
     this.#remainingLogBytes -= command.length;
     return command;
+  }
+
+  #failUnrun(index: number): Uint8Array {
+    return this.fail(NO_CALL, this.#calls[index]?.isShed ? SHED : NOT_RUN);
   }
 
   #encodeRun(call: ServiceCall, scope: WriteSet, result: Uint8Array): Uint8Array {
@@ -208,5 +214,30 @@ export class Round implements Batch<Uint8Array> {
       applyWrites(this.#deps.fork, writes);
     }
     this.#usedMemoryBytes += needed;
+  }
+}
+
+/** Creates the queue in which client sessions wait for the turns of their commands. */
+export function createCommandTurns(runs: LimitedRuns): CommandTurns {
+  const flows = runs.createFlows<SessionKey>('command');
+  return {
+    isPaused: () => runs.pauses.longMs('command') > 0,
+    waitMs: (session, command) => flows.waitMs(decodeCall(command), session),
+    add: (session, command) => flows.add(session, command === null ? NO_CALL : decodeCall(command), session),
+    quick: () => flows.quick(),
+    due: () => flows.due(),
+    nextMs: () => flows.nextMs(),
+  };
+}
+
+function decodeCall(command: Uint8Array): Call {
+  try {
+    const decoded = asCall(decodeCommand(command)) ?? NO_CALL;
+    const builtIn = decodeTaskCall(decoded);
+    if (builtIn === null) return decoded;
+    if (builtIn[0] !== '@fire') return { ...decoded, builtIn };
+    return { ...decoded, builtIn, name: String(builtIn[1].name), caller: FIRING_CALLER };
+  } catch {
+    return NO_CALL;
   }
 }

@@ -1,6 +1,8 @@
 import { type ApplyContext, RejectCommand, SmaltiError, type Snapshot } from '@smalti/core';
 import {
+  type Asker,
   type CallOrigin,
+  type CommandTurns,
   type DefinedCall,
   type Leadership,
   type ReadSetShare,
@@ -41,7 +43,7 @@ import { LimitedRuns } from './limited-runs.ts';
 import { LiveReads, MarkingScope } from './live-reads.ts';
 import { isDeferred, QueryQueue } from './query-queue.ts';
 import { Form } from './raw-call.ts';
-import { NOT_RUN, Round } from './round.ts';
+import { createCommandTurns, NOT_RUN, Round } from './round.ts';
 import { decodeTaskCall, scheduledTasks } from './task-calls.ts';
 import { TaskRunner } from './task-runner.ts';
 import { changesTasks, Tasks } from './tasks.ts';
@@ -56,6 +58,7 @@ const SERVICE_CONTRACT_VERSION = 2;
 interface Attachment {
   readonly host: ServiceHost;
   readonly runs: LimitedRuns;
+  readonly turns: CommandTurns;
   readonly queries: QueryQueue;
   readonly counts: CallCounts;
 }
@@ -89,7 +92,13 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
       capture: () => this.createSnapshot(),
       run: (call, scope) => this.#runQuery(call, scope),
     });
-    this.#attachment = { host, runs, queries, counts: new CallCounts(this.#table, host.clock.wallNow()) };
+    this.#attachment = {
+      host,
+      runs,
+      turns: createCommandTurns(runs),
+      queries,
+      counts: new CallCounts(this.#table, host.clock.wallNow()),
+    };
   }
 
   track(query: DefinedCall, onStale: () => void, share?: ReadSetShare): TrackedQuery {
@@ -139,7 +148,11 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
   }
 
   pauseMs(): number {
-    return this.#attached.runs.pauseMs('command');
+    return this.#attached.runs.pauses.allMs();
+  }
+
+  turns(): CommandTurns {
+    return this.#attached.turns;
   }
 
   prepare(calls: readonly RoundCall[], maxBytes: number): readonly Uint8Array[] {
@@ -156,13 +169,17 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     return new Round(deps, calls, maxBytes).prepare();
   }
 
-  ask(query: unknown, done: Parameters<ServiceHooks['ask']>[1]): void {
+  ask(query: unknown, done: Parameters<ServiceHooks['ask']>[1], asker?: Asker): void {
     const { queries, counts } = this.#attached;
-    queries.ask(query, (outcome, ms) => {
-      if (!isDeferred(outcome))
-        counts.addQuery(asCall(query)?.name ?? '', 'error' in outcome ? outcome.error : undefined);
-      done(outcome, ms);
-    });
+    queries.ask(
+      query,
+      (outcome, ms) => {
+        if (!isDeferred(outcome))
+          counts.addQuery(asCall(query)?.name ?? '', 'error' in outcome ? outcome.error : undefined);
+        done(outcome, ms);
+      },
+      asker,
+    );
   }
 
   stats(maxFailedTasks = 0): ServiceStats {

@@ -9,6 +9,8 @@ import { encodeTaskCall, type TaskCall } from './task-calls.ts';
 import { MAX_ERROR_LENGTH, type PendingTask, type Task, type TaskRef, type Tasks } from './tasks.ts';
 
 const MAX_FIRINGS = 256;
+/** Commands fire in the order of their times. After this long, a batch holds up only the commands whose names it is still firing. */
+const MAX_BATCH_WAIT_MS = 1000;
 const MAX_RUNS_PER_ACTION = 16;
 /** A command fails once this many leaders have stopped during its claim. */
 const COMMAND_LIMITS = { maxAttempts: 5, timeoutMs: 0 };
@@ -31,6 +33,7 @@ export class TaskRunner {
   /** The names of the actions in flight, by the ids of their tasks. */
   readonly #running = new Map<string, string>();
   #isFiring = false;
+  readonly #firingNames = new Set<string>();
   /** The previous leader may have fired the first batch, and one of its commands may have ended that process. */
   #isFirstBatch = true;
   /** Counts the generations of tasks that have started at one reading of the clock. `index` was applied when the last one started. */
@@ -97,7 +100,9 @@ export class TaskRunner {
         return due;
       });
     if (!this.#isFiring) {
-      const due = [...this.#table.commands].flatMap(([name, { since }]) => readDue(name, MAX_FIRINGS, since));
+      const due = [...this.#table.commands]
+        .filter(([name]) => !this.#firingNames.has(name))
+        .flatMap(([name, { since }]) => readDue(name, MAX_FIRINGS, since));
       if (due.length === 0) this.#isFirstBatch = false;
       else this.#track(() => this.#fireBatch(due.sort((a, b) => a.nextAt - b.nextAt).slice(0, MAX_FIRINGS)));
     }
@@ -110,7 +115,7 @@ export class TaskRunner {
     }
     if (isChainHeld) nextAt = Math.min(nextAt, now + MAX_SLEEP_MS);
     if (Number.isFinite(nextAt)) this.#pollAfter(Math.min(Math.ceil(nextAt - now), MAX_SLEEP_MS));
-    const isBusy = this.#isFiring || this.#running.size > 0;
+    const isBusy = this.#isFiring || this.#firingNames.size > 0 || this.#running.size > 0;
     if (!isBusy && !isChainHeld) this.#chain = null;
     this.nextAt = isBusy ? 0 : nextAt;
     if (!isBusy) this.#leadership.onIdle?.(nextAt);
@@ -151,11 +156,30 @@ export class TaskRunner {
         const claimed = await this.#claim(task, COMMAND_LIMITS);
         if (claimed !== null) await this.#fire(claimed);
       }
-      await Promise.allSettled(batch.filter((task) => !isSuspect(task)).map((task) => this.#fire(task)));
+      await this.#fireTogether(batch.filter((task) => !isSuspect(task)));
       this.#isFirstBatch = false;
     } finally {
       this.#isFiring = false;
     }
+  }
+
+  /** Resolves when all tasks have been fired, or after {@link MAX_BATCH_WAIT_MS}. */
+  #fireTogether(tasks: readonly TaskRef[]): Promise<void> {
+    const firings = tasks.map((task) => this.#fire(task));
+    return new Promise((resolve) => {
+      const timer = this.#runs.host.clock.setTimer(MAX_BATCH_WAIT_MS, () => {
+        for (const name of new Set(tasks.map((task) => task.name))) {
+          const settled = Promise.allSettled(firings.filter((_, at) => tasks[at]?.name === name));
+          this.#firingNames.add(name);
+          this.#track(() => settled.then(() => void this.#firingNames.delete(name)));
+        }
+        resolve();
+      });
+      void Promise.allSettled(firings).then(() => {
+        timer.cancel();
+        resolve();
+      });
+    });
   }
 
   async #fire(task: TaskRef): Promise<void> {
@@ -193,7 +217,7 @@ export class TaskRunner {
     if (claimed === null) return;
     const { signal } = this.#leadership;
     // A new claim would wait for the next round, which may cause the next pause.
-    while (!signal.aborted && this.#runs.pauseMs('action') > 0) await this.#awaitPause();
+    while (!signal.aborted && this.#runs.pauses.longMs('action') > 0) await this.#awaitPause();
     if (signal.aborted) return;
     const task = this.#read((tasks) => tasks.find(claimed));
     if (task === undefined) return;
@@ -218,7 +242,7 @@ export class TaskRunner {
         unlisten();
         resolve();
       };
-      const timer = this.#runs.host.clock.setTimer(Math.ceil(this.#runs.pauseMs('action')), end);
+      const timer = this.#runs.host.clock.setTimer(Math.ceil(this.#runs.pauses.longMs('action')), end);
       const unlisten = onAbort([this.#leadership.signal], end);
     });
   }
@@ -264,7 +288,9 @@ export class TaskRunner {
   }
 
   async #send(...call: TaskCall): Promise<boolean> {
-    return (await this.#leadership.execute(encodeTaskCall(...call))).result === true;
+    // A slow command parks its session, in which no claim and no other command may wait.
+    const session = call[0] === '@fire' ? call[1].name : '';
+    return (await this.#leadership.execute(encodeTaskCall(...call), session)).result === true;
   }
 
   #read<T>(read: (tasks: Tasks) => T): T {

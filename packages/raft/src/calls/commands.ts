@@ -61,6 +61,8 @@ export const ENVELOPE_BUFFER_BYTES = 16 * 1024;
 export const MAX_LOST_LEADERS = 2;
 
 interface Preparation extends Pick<CommandPreparer<unknown>, 'wants' | 'slowCommands'> {
+  /** True if the leader may park any command, and not only one that it must prepare. */
+  readonly parksAll?: boolean;
   /** Receives each command that has reached {@link MAX_LOST_LEADERS}. */
   reportAbandoned?(command: Uint8Array): void;
 }
@@ -81,12 +83,14 @@ export type CreateCallerError = (outcome: Outcome, id: CommandId | null) => Smal
 export class Commands implements PendingCommands {
   /** Identifies this run of the process in envelopes that have no session. */
   readonly origin: string;
+  /** True if every command starts a barrier: see {@link SessionBarriers}. */
+  readonly hasBarriers: boolean;
   readonly #context: Pick<GroupContext, 'platform' | 'limits' | 'applied' | 'offlineReason' | 'wake'>;
   readonly #admission: Admission;
   readonly #preparer: Preparation | undefined;
   /** The number of pending requests that the leader must prepare. */
   #unpreparedCount = 0;
-  /** Null if the group has no slow commands. */
+  /** Null if the leader parks no command. */
   readonly #barriers: SessionBarriers | null;
   readonly #pending = new InFlightMap<number, Request>();
   #queue: Request[] = [];
@@ -114,7 +118,9 @@ export class Commands implements PendingCommands {
       this.requeue(requests);
       context.wake();
     };
-    this.#barriers = preparer?.slowCommands === undefined ? null : new SessionBarriers(release);
+    this.hasBarriers = preparer?.parksAll === true;
+    const mayPark = this.hasBarriers || preparer?.slowCommands !== undefined;
+    this.#barriers = mayPark ? new SessionBarriers(release, this.hasBarriers) : null;
     this.origin = origin;
     this.#context = context;
     this.#admission = admission;

@@ -85,7 +85,8 @@ export class Forwarding {
       }
       const id = this.#lastBatchId + 1;
       const envelopes = requests.flatMap((request) => request.envelopes);
-      if (!this.#context.send(leader, { type: 'forward', term, id, envelopes })) {
+      const barriers = this.#commands.hasBarriers || undefined;
+      if (!this.#context.send(leader, { type: 'forward', term, id, envelopes, barriers })) {
         this.#commands.requeue(requests);
         return;
       }

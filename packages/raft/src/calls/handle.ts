@@ -7,6 +7,7 @@ import {
   type StateMachine,
 } from '@smalti/core';
 import {
+  type Asker,
   copyOf,
   DEFAULT_CALL_TIMEOUT_MS,
   GuardedQuery,
@@ -51,7 +52,7 @@ export interface HandlePort<Command, Query, Result> {
   readonly reads: Reads;
   readonly admission: Admission;
   readonly callMetrics: CallMetrics;
-  readonly platform: Pick<Platform, 'scheduler'>;
+  readonly platform: Pick<Platform, 'clock' | 'scheduler'>;
   applied(): Cursor;
   /** Returns an upper bound on the staleness of the applied state, in milliseconds, or null if unknown. */
   ageMs(): number | null;
@@ -116,7 +117,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
       if (isLocal && this.#port.machine.isChanging !== true) {
         const refusal = this.#refusalError('none');
         if (refusal !== null) reject(refusal);
-        else if (this.#isForService(query)) this.#askService(query, done);
+        else if (this.#isForService(query)) this.#askService(query, this.#askerOf(options), done);
         else resolve(this.#queryMachine(query));
         return;
       }
@@ -143,6 +144,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
     const query = isBytes(given) ? (copyOf(given) as Query) : given;
     const { callMetrics } = port;
     let since = 0;
+    let asker: Asker | undefined;
     const finish = (error: SmaltiError | null, found: Answer<Result> | null = null): void => {
       callMetrics.reads.recordCall(since, error);
       this.#invokeCallback(done, error, found);
@@ -153,7 +155,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
         const refusal = this.#refusalError('none');
         if (refusal !== null) throw refusal;
         if (this.#isForService(query)) {
-          this.#askService(query, finish);
+          this.#askService(query, asker, finish);
           return;
         }
         found = this.#queryMachine(query);
@@ -168,14 +170,17 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
       if (refusal !== null) throw refusal;
       if (this.#closed) throw handleClosedError();
       checkCallOptions(options);
-      if (this.#isFreshEnough(options.consistency ?? 'strong')) {
+      const isLocal = this.#isFreshEnough(options.consistency ?? 'strong');
+      if (this.#isForService(query))
+        asker = this.#askerOf(options, isLocal ? undefined : DEFAULT_CALL_TIMEOUT_MS);
+      if (isLocal) {
         if (port.machine.isChanging === true) {
           port.platform.scheduler.endOfTurn(answer);
           since = callMetrics.now;
           return;
         }
         if (this.#isForService(query)) {
-          this.#askService(query, (error, found) => this.#invokeCallback(done, error, found));
+          this.#askService(query, asker, (error, found) => this.#invokeCallback(done, error, found));
           return;
         }
         const found = this.#queryMachine(query);
@@ -227,14 +232,24 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
   }
 
   /** A service runs the query later, within its time limit, but on the state of this moment. */
-  #askService(query: Query, done: Done<Answer<Result>>): void {
+  #askService(query: Query, asker: Asker | undefined, done: Done<Answer<Result>>): void {
     const ageMs = this.#port.ageMs();
-    this.#port.service?.ask(query, (outcome) => {
-      const refusal = this.#refusalError('none');
-      if (refusal !== null) done(refusal, null);
-      else if ('error' in outcome) done(outcome.error as SmaltiError, null);
-      else done(null, { result: outcome.result as Result, at: outcome.at, ageMs });
-    });
+    this.#port.service?.ask(
+      query,
+      (outcome) => {
+        const refusal = this.#refusalError('none');
+        if (refusal !== null) done(refusal, null);
+        else if ('error' in outcome) done(outcome.error as SmaltiError, null);
+        else done(null, { result: outcome.result as Result, at: outcome.at, ageMs });
+      },
+      asker,
+    );
+  }
+
+  /** One deadline covers a query's read barrier and its wait in the service's queue. */
+  #askerOf({ timeoutMs, signal }: CallOptions, defaultMs?: number): Asker {
+    const ms = timeoutMs ?? defaultMs;
+    return { source: this, deadline: ms === undefined ? ms : this.#port.platform.clock.now() + ms, signal };
   }
 
   #queryMachine(query: Query): Answer<Result> {

@@ -22,6 +22,8 @@ interface ForwardedBatch {
   readonly bytes: number;
   /** True if one of the commands must be prepared. Such a batch may be appended in pieces. */
   readonly unprepared: boolean;
+  /** See {@link Round.add}. */
+  readonly hasBarriers: boolean;
   /** The number of this batch's envelopes that are already in the log, and the log index of the first one. */
   appendedCount: number;
   first: Index;
@@ -100,7 +102,13 @@ export class Proposals {
   }
 
   /** Queues or refuses a batch of commands that a follower forwarded. */
-  receive(from: MemberKey, term: Term, id: number, envelopes: readonly Uint8Array[]): void {
+  receive(
+    from: MemberKey,
+    term: Term,
+    id: number,
+    envelopes: readonly Uint8Array[],
+    hasBarriers = false,
+  ): void {
     const { consensus, limits } = this.#context;
     const refused = this.#lastRefusedBatch.get(from);
     const mayTake =
@@ -131,6 +139,7 @@ export class Proposals {
       envelopes: ownPieces(envelopes),
       bytes,
       unprepared,
+      hasBarriers,
       appendedCount: 0,
       first: 0 as Index,
     });
@@ -269,7 +278,7 @@ export class Proposals {
       // The sequence number of a refused request must still be consumed, so the request gets other envelopes.
       if (!Array.isArray(checked)) this.#commands.refuse(request, checked.error);
       const envelopes = Array.isArray(checked) ? checked : request.envelopes;
-      if (addDrafts(round, drafts, envelopes, 0) === envelopes.length) continue;
+      if (addDrafts(round, drafts, envelopes, 0, this.#commands.hasBarriers) === envelopes.length) continue;
       this.#commands.requeue(own.slice(at));
       return own.slice(0, at);
     }
@@ -305,7 +314,7 @@ export class Proposals {
       this.#forwardedBytes -= item.bytes;
       const at = drafts.length;
       if (item.appendedCount === 0 && !this.#accept(item)) continue;
-      const end = addDrafts(round, drafts, item.envelopes, item.appendedCount);
+      const end = addDrafts(round, drafts, item.envelopes, item.appendedCount, item.hasBarriers);
       if (end === item.appendedCount) this.#requeue([item]);
       else taken.push({ item, at, end });
       if (end < item.envelopes.length) break;
@@ -368,8 +377,9 @@ function addDrafts(
   drafts: EntryDraft[],
   envelopes: readonly Uint8Array[],
   start: number,
+  hasBarriers: boolean,
 ): number {
   let at = start;
-  while (at < envelopes.length && round.add(drafts, envelopes[at] as Uint8Array)) at += 1;
+  while (at < envelopes.length && round.add(drafts, envelopes[at] as Uint8Array, hasBarriers)) at += 1;
   return at;
 }

@@ -17,19 +17,25 @@ interface Barrier {
 export class SessionBarriers {
   readonly #barriers = new Map<HandleCalls, Barrier>();
   readonly #release: (requests: readonly Request[]) => void;
+  readonly #parksAll: boolean;
 
-  /** @param release receives the held requests that may now be sent. */
-  constructor(release: (requests: readonly Request[]) => void) {
+  /**
+   * @param release receives the held requests that may now be sent.
+   * @param parksAll true if any command may be slow, and not only one that must be prepared.
+   */
+  constructor(release: (requests: readonly Request[]) => void, parksAll: boolean) {
+    this.#parksAll = parksAll;
     this.#release = release;
   }
 
   /** Returns true if a new request must wait. */
   holds(request: Request): boolean {
     const { calls } = request;
-    if (calls === null || (this.#barriers.size === 0 && !request.unprepared)) return false;
+    const mayBeSlow = this.#parksAll || request.unprepared;
+    if (calls === null || (this.#barriers.size === 0 && !mayBeSlow)) return false;
     const barrier = this.#barriers.get(calls);
     if (barrier === undefined) {
-      if (request.unprepared)
+      if (mayBeSlow)
         this.#barriers.set(calls, { session: barrierKeyOf(request), ahead: new Set([request]), held: [] });
       return false;
     }

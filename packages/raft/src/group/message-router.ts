@@ -156,7 +156,7 @@ export class MessageRouter implements BondEvents {
     if (body.type === 'forward') {
       // Commands forwarded late over an older connection would arrive after the commands that were resent over the current connection.
       if (bonds.get(from) !== bond) return;
-      proposals.receive(from, body.term, body.id, body.envelopes);
+      proposals.receive(from, body.term, body.id, body.envelopes, body.barriers);
     } else if (body.type === 'forward-reply') {
       forwarding.handleReply(from, body.term, body.id, body.first, body);
     } else if (body.type === 'sync') {

@@ -171,6 +171,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
         ? options.preparer
         : {
             wants: () => service.logsWrites,
+            parksAll: true,
             reportAbandoned: (command: Uint8Array) => service.reportAbandoned(command),
           };
     this.commands = new Commands(options.boot, this, this.admission, preparation);

@@ -62,13 +62,19 @@ export class ServiceLeadership {
     if (driver === null) return;
     this.#current = { term: driver.term, controller: new AbortController() };
     const { signal } = this.#current.controller;
-    const handle = new Handle(this.#group);
-    signal.addEventListener('abort', () => void handle.close());
+    const handles = new Map<string, Handle<unknown, unknown, unknown>>();
+    signal.addEventListener('abort', () => {
+      for (const handle of handles.values()) void handle.close();
+    });
     this.#service.lead({
       signal,
       time: () => driver.groupTime,
-      // Without the signal, a deposed leader would forward its claims to its successor.
-      execute: (command) => handle.execute(command, { signal }),
+      execute: (command, session) => {
+        const handle = handles.get(session) ?? new Handle(this.#group);
+        handles.set(session, handle);
+        // Without the signal, a deposed leader would forward its claims to its successor.
+        return handle.execute(command, { signal });
+      },
     });
   }
 }

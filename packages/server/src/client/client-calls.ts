@@ -246,6 +246,7 @@ export class ClientCalls {
     this.#isStopped = true;
     this.#context.queryLimiter?.connections.delete(this.#outbox);
     this.#limitedQueries?.stop();
+    this.#serviceQueries?.stop();
     this.#sessionOpenTimer?.cancel();
     this.#pollTimer?.cancel();
     if (this.#isOpeningDelayed) this.#tenant.takeSession(-1);

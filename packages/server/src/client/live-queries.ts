@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { SmaltiError } from '@smalti/core';
 import {
+  type Asker,
   type DefinedCall,
   type QueryHooks,
   type ReadSetShare,
@@ -24,6 +25,8 @@ interface LiveQuery {
   isStale: boolean;
   /** The hash of the last result. The result itself could take far more memory than the ticket's share. */
   digest: string;
+  /** Withdraws the run that is queued. */
+  asker?: AbortController & Asker;
 }
 
 interface LiveQueriesDeps {
@@ -43,6 +46,8 @@ export class LiveQueries {
   readonly #new = new Set<LiveQuery>();
   /** These queries are stale and wanted. They run in this order, so that none starves. */
   readonly #due = new Set<LiveQuery>();
+  /** Stands for this connection in the service's records, which outlast it. */
+  readonly #source = {};
   #isAtBarrier = false;
   #runsInFlight = 0;
   /** No result may come from a state before this log index. */
@@ -77,6 +82,7 @@ export class LiveQueries {
         if (live.state === 'sent') this.#want(live);
       },
       close: () => {
+        if (live.state === 'running') live.asker?.abort();
         live.state = 'closed';
         this.#new.delete(live);
         this.#due.delete(live);
@@ -95,12 +101,17 @@ export class LiveQueries {
       live.state = 'running';
       live.isStale = false;
       this.#runsInFlight++;
-      service.ask(live.tracked.query, (outcome, ms) => {
-        this.#runsInFlight--;
-        tenant.spend(ms);
-        if (live.state === 'running') tenant.timed(() => this.#finish(live, outcome));
-        if (this.#due.size > 0) outbox.wake();
-      });
+      live.asker ??= Object.assign(new AbortController(), { source: this.#source });
+      service.ask(
+        live.tracked.query,
+        (outcome, ms) => {
+          this.#runsInFlight--;
+          tenant.spend(ms);
+          if (live.state === 'running') tenant.timed(() => this.#finish(live, outcome));
+          if (this.#due.size > 0) outbox.wake();
+        },
+        live.asker,
+      );
     }
   }
 

@@ -16,6 +16,7 @@ export class ServiceQueries {
   readonly #tenant: Pick<Tenant, 'spend'>;
   /** The unsent replies, in order. `send` is null until a query has run. */
   readonly #replies = new Fifo<{ send: (() => void) | null }>();
+  readonly #asker = Object.assign(new AbortController(), { source: {} });
 
   constructor(service: Pick<QueryHooks, 'ask'>, tenant: Pick<Tenant, 'spend'>) {
     this.#service = service;
@@ -31,12 +32,21 @@ export class ServiceQueries {
   ask(query: unknown, isWeak: boolean, done: (outcome: ServiceOutcome) => void): void {
     const reply: { send: (() => void) | null } = { send: null };
     if (!isWeak) this.#replies.add(reply);
-    this.#service.ask(query, (outcome, ms) => {
-      this.#tenant.spend(ms);
-      if (isWeak) done(outcome);
-      else reply.send = () => done(outcome);
-      while (this.#replies.at(0)?.send != null) this.#replies.shift()?.send?.();
-    });
+    this.#service.ask(
+      query,
+      (outcome, ms) => {
+        this.#tenant.spend(ms);
+        if (isWeak) done(outcome);
+        else reply.send = () => done(outcome);
+        while (this.#replies.at(0)?.send != null) this.#replies.shift()?.send?.();
+      },
+      this.#asker,
+    );
+  }
+
+  /** Withdraws the queries that have not run, because the connection has ended. Their `done` is still called. */
+  stop(): void {
+    this.#asker.abort();
   }
 
   /** Calls `send` when the queries that were queued so far have their replies. */

@@ -119,16 +119,19 @@ async function runQuery(
   { context, hooks, tenant, call }: AcceptedCall,
 ): Promise<Answer> {
   const handle = handleOf(context, await awaitGroup(service));
-  const { ageMs } = await handle.query(READ_BARRIER, parseConsistency(context), {
-    signal: context.req.raw.signal,
-  });
+  const { signal } = context.req.raw;
+  const { ageMs } = await handle.query(READ_BARRIER, parseConsistency(context), { signal });
   if (ageMs !== null) context.header('smalti-age-ms', String(ageMs));
   return await new Promise((resolve, reject) =>
-    hooks.ask(call, (outcome, ms) => {
-      tenant.spend(ms);
-      if ('error' in outcome) reject(outcome.error);
-      else resolve(outcome);
-    }),
+    hooks.ask(
+      call,
+      (outcome, ms) => {
+        tenant.spend(ms);
+        if ('error' in outcome) reject(outcome.error);
+        else resolve(outcome);
+      },
+      { source: handle, signal },
+    ),
   );
 }
 

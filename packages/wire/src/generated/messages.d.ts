@@ -2436,6 +2436,9 @@ export namespace smalti {
                 /** Forward envelopes. */
                 envelopes: Uint8Array[];
 
+                /** Forward barriers. */
+                barriers: boolean;
+
                 /**
                  * Creates a new Forward instance using the specified properties.
                  * @param [properties] Properties to set
@@ -2476,6 +2479,9 @@ export namespace smalti {
 
                     /** Forward envelopes */
                     envelopes?: (Uint8Array[]|null);
+
+                    /** Forward barriers */
+                    barriers?: (boolean|null);
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

@@ -3626,6 +3626,7 @@ export const smalti = $root.smalti = (() => {
                 Forward.prototype.term = 0;
                 Forward.prototype.id = 0;
                 Forward.prototype.envelopes = $util.emptyArray;
+                Forward.prototype.barriers = false;
 
                 Forward.create = function(properties) {
                     return new Forward(properties);
@@ -3645,6 +3646,8 @@ export const smalti = $root.smalti = (() => {
                     if (message.envelopes != null && message.envelopes.length)
                         for (let i = 0; i < message.envelopes.length; ++i)
                             writer.uint32(26).bytes(message.envelopes[i]);
+                    if (message.barriers != null && $Object.hasOwnProperty.call(message, "barriers") && message.barriers !== false)
+                        writer.uint32(32).bool(message.barriers);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -3702,6 +3705,15 @@ export const smalti = $root.smalti = (() => {
                                 if (!(message.envelopes && message.envelopes.length))
                                     message.envelopes = [];
                                 message.envelopes.push(reader.bytes());
+                                continue;
+                            }
+                        case 4: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.barriers = value;
+                                else
+                                    delete message.barriers;
                                 continue;
                             }
                         }

@@ -155,6 +155,7 @@ export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: No
         term: raw.term as Term,
         id: raw.id,
         envelopes: raw.envelopes,
+        barriers: raw.barriers || undefined,
       };
     }
     case 'forwardReply': {
@@ -748,6 +749,11 @@ export interface Forward {
   readonly id: number;
   /** Command envelopes, each to become an entry, in this order. */
   readonly envelopes: readonly Uint8Array[];
+  /**
+   * True if the sender runs a service, and keeps the commands of each handle in order across client sessions. The leader may then let one
+   * session overtake another. Releases up to 0.6.0 do not set it.
+   */
+  readonly barriers?: boolean | undefined;
 }
 
 export interface ForwardReply {

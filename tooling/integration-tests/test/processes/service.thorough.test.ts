@@ -100,6 +100,30 @@ describe('a service on three processes', { timeout: 180_000 }, () => {
     },
   );
 
+  it('fails no other call while 60 viewers watch a query that exceeds its limit', async () => {
+    const { nodes, leader, expectNoElection } = await startService({});
+    const others = await Promise.all(nodes.map((node) => connect(node)));
+    const viewers = await Promise.all(Array.from({ length: 60 }, () => connect(leader)));
+    const errors: unknown[] = [];
+    // The inputs differ, so no viewer is barred for another's overrun.
+    for (const [input, { live }] of viewers.entries())
+      live
+        .loop(input as never)
+        .next()
+        .catch((error: unknown) => errors.push(error));
+    for (let round = 0; errors.length < 6; round++)
+      for (const [place, { commands, queries, live }] of others.entries()) {
+        const key = `${round} ${place}`;
+        const id = await commands.fill({ key, length: 36 });
+        expect(await queries.id(key)).toBe(id);
+        const results = live.id(key);
+        expect((await results.next()).value).toBe(id);
+        await results.return?.();
+      }
+    expect(errors).toMatchObject(errors.map(() => ({ details: { reason: 'query-limit' } })));
+    await expectNoElection();
+  });
+
   it('rejects small calls whose writes exceed the memory, and accepts writes again after a delete', async () => {
     const { nodes, client } = await startService(
       { timing: SLOW_ELECTIONS },

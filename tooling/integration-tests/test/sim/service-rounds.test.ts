@@ -17,6 +17,9 @@ import { faultyService } from '../../src/faulty-service.ts';
 import { SimCluster } from '../../src/sim-cluster.ts';
 import { counters, setUp, TOTAL } from '../paging/counters-cluster.ts';
 
+/** With these turns, every command is quick. */
+const turns = () => ({ isPaused: () => false, waitMs: () => null });
+
 /** The leader replaces each word with an entry that names the position, the time and the state for which it was prepared. */
 class WordService {
   readonly descriptor = { ...noopMachine().descriptor, contractVersion: 2, [SERVICE]: true };
@@ -26,6 +29,7 @@ class WordService {
   readonly results = textCodec;
   readonly [SERVICE] = this;
   readonly logsWrites = true;
+  readonly turns = turns;
   readonly words: string[] = [];
   /** The words that have run in each round. */
   readonly rounds: string[][] = [];
@@ -301,6 +305,7 @@ describe('the rounds of a service', () => {
         attach() {},
         outgoing: (call: unknown) => call,
         pauseMs: () => 0,
+        turns,
         lead() {},
         sentAtIndex: () => 0,
         reportAbandoned() {},

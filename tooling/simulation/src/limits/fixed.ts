@@ -170,11 +170,12 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   ],
   'used only on a platform with a heap, which no run has': ['raft/heap-guard'],
   'paces the saving of diverged states, for which no run has a saver': ['raft/unsaved-states'],
-  'bounds the preparation of commands, which only the scenarios of scripts have': [
+  'bounds the preparation of commands, which only the scenarios of scripts and services have': [
     'raft/prepared-round',
     'raft/log-end-fork',
     'raft/parked-sessions',
     'raft/slow-commands',
+    'raft/waiting-calls',
     'raft/proposals:MAX_ROUND_ENTRIES',
     'raft/commands:MAX_LOST_LEADERS',
   ],

@@ -3,6 +3,7 @@
 import { CONTRACTS, checkDescriptor, type PluginDescriptor } from '../../contracts/descriptor.ts';
 import type { ApplyContext } from '../../contracts/machine/state-machine.ts';
 import type { SmaltiError } from '../../errors/smalti-error.ts';
+import type { SessionKey } from '../../formats/session-key.ts';
 import type { Clock, Scheduler } from '../../ports/clock.ts';
 import type { Logger } from '../../ports/logger.ts';
 import type { Random } from '../../ports/random.ts';
@@ -53,6 +54,35 @@ export interface RoundCall {
   readonly context: ApplyContext;
   /** False for a duplicate, a command from `feed` and a part of an atomic run. No handler runs for those. */
   readonly mayRun: boolean;
+  /** True if the call may not run only because the leader has no room for it to wait. */
+  readonly isShed?: boolean;
+  /** Calls without a caller take turns by their session. */
+  readonly session?: SessionKey | undefined;
+}
+
+/** A leader's client sessions wait here for the turns of their next commands. A command is *quick* unless similar ones have been costly. */
+export interface CommandTurns {
+  /** Returns true while long commands must wait for a pause. */
+  isPaused(): boolean;
+  /** Returns null for a quick command, and otherwise how long the command must wait for a pause, in milliseconds. */
+  waitMs(session: SessionKey, command: Uint8Array): number | null;
+  /** Queues a session until it leaves. `command` is null if its next envelope runs no handler. */
+  add(session: SessionKey, command: Uint8Array | null): { leave(): void };
+  /** Lists the sessions whose commands are quick. Call it before {@link due}, because it sorts out the others. */
+  quick(): Iterable<SessionKey>;
+  /** Lists the other sessions whose commands may run now, in the order of their turns. */
+  due(): Iterable<SessionKey>;
+  /** Returns the time until one of the sessions may run, or infinity if there is none. */
+  nextMs(): number;
+}
+
+/** Describes who waits for a query. A query that is still queued fails at the deadline, or when the signal aborts. */
+export interface Asker {
+  /** Queries without a caller take turns by this handle or connection. */
+  readonly source: object;
+  /** A time on the monotonic clock. */
+  readonly deadline?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** `ask` runs this `query` on the newest state, and each successful run replaces its recorded reads. */
@@ -93,7 +123,8 @@ export interface Leadership {
   readonly signal: AbortSignal;
   /** Returns the group time. */
   time(): number;
-  execute(command: unknown): Promise<{ readonly result: unknown }>;
+  /** Commands with the same `session` share a client session, and so wait for each other. */
+  execute(command: unknown, session: string): Promise<{ readonly result: unknown }>;
   /** Receives {@link TaskHooks.nextTaskAt} whenever no task is due or in flight. */
   onIdle?(nextAt: number): void;
 }
@@ -184,8 +215,10 @@ export interface RoundHooks extends Pick<SenderHooks, 'logsWrites'> {
   sentAtIndex(command: Uint8Array): number;
   /** Logs the name of an encoded command that reaches no further leader, because it may have ended the previous ones. */
   reportAbandoned(command: Uint8Array): void;
-  /** Returns how long no handler may start, in milliseconds, so that the node recovers from a long run. */
+  /** Returns how long no handler may start, in milliseconds, so that the node recovers from several long runs in a row. */
   pauseMs(): number;
+  /** Returns the queue of the current host. */
+  turns(): CommandTurns;
   /**
    * Runs the first calls on a copy of the state, and returns the encoded commands to log for them. The others wait for a later round, and
    * the first of those has `mayRun`. No call starts once the commands have `maxBytes`.
@@ -207,6 +240,7 @@ export interface QueryHooks {
       outcome: { readonly result: unknown; readonly at: Cursor } | { readonly error: unknown },
       ms: number,
     ) => void,
+    asker?: Asker,
   ): void;
 }
 

@@ -1,9 +1,6 @@
 import { EntryKind } from '@smalti/core';
 import type { SessionKey } from '@smalti/core/client-session';
-import { decodeEnvelope, type EntryDraft } from '@smalti/core/internal';
-import { MAX_BATCH_BYTES } from '../../api/defaults.ts';
-import type { Capacity } from '../backlog.ts';
-import type { PreparedRound } from './prepared-round.ts';
+import type { EntryDraft } from '@smalti/core/internal';
 
 const EMPTY_DRAFT: EntryDraft = { kind: EntryKind.empty, payload: new Uint8Array(0) };
 /** The memory that a parked envelope needs in addition to its bytes. */
@@ -16,151 +13,114 @@ export interface ParkedEnvelope {
   readonly since: number;
 }
 
-interface State {
-  /** The envelopes of each session, in order. No list is empty. */
-  readonly queues: Map<SessionKey, ParkedEnvelope[]>;
-  /** The sessions whose first envelope is a slow command, in the order in which those commands will run. */
-  readonly slow: Set<SessionKey>;
+/** The envelopes of one session, from `head` on. Those before it have been taken. */
+interface Queue {
+  readonly envelopes: (ParkedEnvelope | undefined)[];
+  head: number;
   bytes: number;
 }
 
+/** The draft at position `at` of a proposal has parked an envelope of this session, or taken one. */
+export interface ParkingChange {
+  readonly type: 'park' | 'take';
+  readonly session: SessionKey;
+  readonly at: number;
+}
+
 /**
- * Holds a leader's slow commands, and the later envelopes of their client sessions, so that other sessions need not wait for them. An empty
- * entry takes the place of each parked envelope in its proposal, so senders count entries as usual. Senders resend parked envelopes to the
- * next leader, as they do with all that are not applied.
+ * Holds the commands that must wait on a leader, and the later envelopes of their client sessions, so that other sessions need not wait for
+ * them. An empty entry takes the place of each parked envelope in its proposal, so senders count entries as usual. Senders resend parked
+ * envelopes to the next leader, as they do with all that are not applied.
  */
 export class ParkedSessions {
   readonly #now: () => number;
-  readonly #mustSplit: (payload: Uint8Array) => boolean;
-  #state = emptyState();
-  /** The state before the current proposal, if that proposal has changed it. */
-  #stateBeforeProposal: State | null = null;
+  readonly #queues = new Map<SessionKey, Queue>();
+  #bytes = 0;
+  #changes: ParkingChange[] = [];
 
-  constructor(now: () => number, mustSplit: (payload: Uint8Array) => boolean) {
+  constructor(now: () => number) {
     this.#now = now;
-    this.#mustSplit = mustSplit;
   }
 
-  get isEmpty(): boolean {
-    return this.#state.queues.size === 0;
+  /** The number of sessions. A session that a proposal has emptied counts until that proposal ends. */
+  get size(): number {
+    return this.#queues.size;
   }
 
   get bytes(): number {
-    return this.#state.bytes;
+    return this.#bytes;
   }
 
-  /** True if a session's envelopes no longer wait for a slow command. */
-  get hasReleased(): boolean {
-    return this.#state.queues.size > this.#state.slow.size;
+  sessions(): Iterable<SessionKey> {
+    return this.#queues.keys();
   }
 
-  /** The slow command that runs next, or undefined. */
-  get nextSlow(): ParkedEnvelope | undefined {
-    const [session] = this.#state.slow;
-    return session === undefined ? undefined : this.#state.queues.get(session)?.[0];
+  /** Returns the session with the most bytes. */
+  largest(): SessionKey | undefined {
+    let largest: [SessionKey, Queue] | undefined;
+    for (const each of this.#queues) if (each[1].bytes > (largest?.[1].bytes ?? 0)) largest = each;
+    return largest?.[0];
   }
 
-  /** Returns the entry for a new envelope, or null if the round cannot take it. */
-  draftOrPark(payload: Uint8Array, round: PreparedRound): EntryDraft | null {
-    if (!this.isEmpty) {
-      const envelope = decodeEnvelope(payload);
-      if (envelope.type !== 'plain' && /* mark: session-is-parked */ this.#state.queues.has(envelope.session))
-        return this.#park(envelope.session, payload, round);
-    }
-    const prepared = this.#prepare(payload, round);
-    if (prepared instanceof Uint8Array) return { kind: EntryKind.command, payload: prepared };
-    // More slow commands may follow, and finding each takes a round. Commands that need no round must not wait behind them.
-    if (prepared === null && /* mark: queue-waits-for-round */ !this.#state.slow.size) return null;
-    const { session } = decodeEnvelope(payload) as { readonly session: SessionKey };
-    if (prepared === 'slow') this.#stateForUpdate().slow.add(session);
-    return this.#park(session, payload, round);
+  /** Returns the next envelope of a session, or undefined if the session is not parked. */
+  first(session: SessionKey): ParkedEnvelope | undefined {
+    const queue = this.#queues.get(session);
+    return queue?.envelopes[queue.head];
   }
 
-  /** Adds the entries of the envelopes that no longer wait for a slow command, as far as the round and `capacity` allow. */
-  drain(drafts: EntryDraft[], round: PreparedRound, capacity: Capacity): void {
-    if (!this.hasReleased) return;
-    const { queues, slow } = this.#stateForUpdate();
-    let bytesLeft = Math.min(MAX_BATCH_BYTES, capacity.bytes);
-    for (const [session, queue] of queues) {
-      if (slow.has(session)) continue;
-      let taken = 0;
-      for (const { payload } of queue) {
-        if ((bytesLeft <= 0 || drafts.length >= capacity.entries) && !continuesRun(payload)) break;
-        const prepared = this.#prepare(payload, round);
-        if (prepared === 'slow') slow.add(session);
-        if (prepared === 'slow' || prepared === null) break;
-        drafts.push({ kind: EntryKind.command, payload: prepared });
-        bytesLeft -= prepared.length;
-        taken += 1;
-      }
-      this.#remove(session, taken);
-    }
+  /** Parks an envelope, and adds the draft of its empty entry. */
+  park(drafts: EntryDraft[], session: SessionKey, payload: Uint8Array): void {
+    const queue = this.#queues.get(session) ?? { envelopes: [], head: 0, bytes: 0 };
+    this.#queues.set(session, queue);
+    // A small payload may be a view of a large buffer.
+    queue.envelopes.push({ payload: new Uint8Array(payload), since: this.#now() });
+    this.#count(queue, queue.envelopes.at(-1), 1);
+    this.#changes.push({ type: 'park', session, at: drafts.length });
+    drafts.push(EMPTY_DRAFT);
+  }
+
+  /** Takes the {@link first} envelope of a session, for the draft at position `at`. */
+  take(session: SessionKey, at: number): void {
+    const queue = this.#queues.get(session) as Queue;
+    this.#count(queue, queue.envelopes[queue.head++], -1);
+    this.#changes.push({ type: 'take', session, at });
   }
 
   /**
-   * Ends a proposal. If the proposal was refused, its envelopes are queued again, so they must not stay parked. Returns true if the
-   * proposal has found a slow command.
+   * Ends a proposal whose first `appended` drafts are in the log, and returns their changes. The other changes are undone: a sender
+   * offers its new envelopes again, but never one that was parked before.
    */
-  endProposal(isAppended: boolean): boolean {
-    const before = this.#stateBeforeProposal ?? this.#state;
-    this.#stateBeforeProposal = null;
-    if (!isAppended) this.#state = before;
-    return this.#state.slow.size > before.slow.size;
-  }
-
-  /** Removes {@link nextSlow}, which has been appended. */
-  removeSlow(): void {
-    const [session] = this.#state.slow;
-    if (session === undefined) return;
-    this.#state.slow.delete(session);
-    this.#remove(session, 1);
+  endProposal(appended: number): readonly ParkingChange[] {
+    const changes = this.#changes;
+    this.#changes = [];
+    for (const { type, session, at } of [...changes].reverse()) {
+      if (at < /* mark: appended-drafts */ appended) continue;
+      const queue = this.#queues.get(session) as Queue;
+      if (type === 'park') this.#count(queue, queue.envelopes.pop(), -1);
+      else this.#count(queue, queue.envelopes[--queue.head], 1);
+    }
+    for (const { session } of changes) this.#dropTaken(session);
+    return changes.filter(({ at }) => at < appended);
   }
 
   clear(): void {
-    this.#state = emptyState();
-    this.#stateBeforeProposal = null;
+    this.#queues.clear();
+    this.#bytes = 0;
+    this.#changes = [];
   }
 
-  #prepare(payload: Uint8Array, round: PreparedRound): Uint8Array | null | 'slow' {
-    return this.#mustSplit(payload) ? 'slow' : round.next(payload);
+  #count(queue: Queue, envelope: ParkedEnvelope | undefined, sign: 1 | -1): void {
+    const bytes = sign * ((envelope as ParkedEnvelope).payload.length + OVERHEAD_BYTES);
+    queue.bytes += bytes;
+    this.#bytes += bytes;
   }
 
-  #park(session: SessionKey, payload: Uint8Array, round: PreparedRound): EntryDraft {
-    const state = this.#stateForUpdate();
-    const queue = state.queues.get(session) ?? [];
-    // A small payload may be a view of a large buffer.
-    queue.push({ payload: new Uint8Array(payload), since: this.#now() });
-    state.queues.set(session, queue);
-    state.bytes += payload.length + OVERHEAD_BYTES;
-    round.skip();
-    return EMPTY_DRAFT;
+  #dropTaken(session: SessionKey): void {
+    const queue = this.#queues.get(session);
+    if (queue === undefined) return;
+    const { envelopes, head } = queue;
+    for (let at = head - 1; envelopes[at] !== undefined; at--) envelopes[at] = undefined;
+    if (head === envelopes.length) this.#queues.delete(session);
+    else if (2 * head > envelopes.length) queue.head -= envelopes.splice(0, head).length;
   }
-
-  #remove(session: SessionKey, count: number): void {
-    const state = this.#state;
-    const queue = state.queues.get(session) ?? [];
-    for (const { payload } of queue.splice(0, count)) state.bytes -= payload.length + OVERHEAD_BYTES;
-    if (queue.length === 0) state.queues.delete(session);
-  }
-
-  /** Returns the state, for a change that {@link endProposal} can undo. */
-  #stateForUpdate(): State {
-    const { queues, slow, bytes } = this.#state;
-    this.#stateBeforeProposal ??= {
-      queues: new Map([...queues].map(([key, queue]) => [key, [...queue]])),
-      slow: new Set(slow),
-      bytes,
-    };
-    return this.#state;
-  }
-}
-
-function emptyState(): State {
-  return { queues: new Map(), slow: new Set(), bytes: 0 };
-}
-
-/** An atomic run must be proposed at once. */
-function continuesRun(payload: Uint8Array): boolean {
-  const envelope = decodeEnvelope(payload);
-  return 'part' in envelope && envelope.part > 0;
 }

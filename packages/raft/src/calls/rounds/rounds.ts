@@ -39,9 +39,12 @@ export interface Round {
   readonly position?: ProposalPosition | undefined;
   /** Adds the drafts of envelopes that earlier rounds have parked. Returns false if the round takes no new envelope. */
   begin(drafts: EntryDraft[]): boolean;
-  /** Adds one draft for a new envelope. Returns false instead if that envelope, and all later ones from its sender, must wait. */
-  add(drafts: EntryDraft[], envelope: Uint8Array): boolean;
-  /** Gives the drafts their final form, and removes those at the end that must wait for a later round. */
+  /**
+   * Adds one draft for a new envelope. Returns false instead if that envelope, and all later ones from its sender, must wait.
+   * @param hasBarriers true if the sender keeps its handles in order, whichever of its client sessions the leader parks.
+   */
+  add(drafts: EntryDraft[], envelope: Uint8Array, hasBarriers: boolean): boolean;
+  /** Gives the drafts their final form. It may add parked envelopes, and removes the drafts at the end that must wait for a later round. */
   finish(drafts: EntryDraft[]): void;
   /** Ends the round. `empty` means that there was nothing to propose. */
   end(outcome: 'appended' | 'refused' | 'empty'): void;

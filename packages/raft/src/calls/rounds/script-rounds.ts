@@ -58,11 +58,7 @@ export class ScriptRounds implements Rounds {
         parked.drain(drafts, prepared, capacity);
         return !this.#slow.isFull;
       },
-      add(drafts, envelope) {
-        const draft = parked.draftOrPark(envelope, prepared);
-        if (draft !== null) drafts.push(draft);
-        return draft !== null;
-      },
+      add: (drafts, envelope) => parked.draftOrPark(drafts, envelope, prepared),
       finish: () => prepared.close(),
       end: (outcome) => {
         const hasFoundSlow = parked.endProposal(outcome !== 'refused');

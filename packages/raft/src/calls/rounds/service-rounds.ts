@@ -15,8 +15,9 @@ import { ENVELOPE_BUFFER_BYTES, MAX_LOST_LEADERS } from '../commands.ts';
 import { type ForkedReplica, reserveLogEnd } from './log-end-fork.ts';
 import type { RoundDeps } from './prepared-round.ts';
 import { PLAIN_ROUND, type QueuedCommands, type Round, type Rounds } from './rounds.ts';
+import { WaitingCalls, type WaitingDeps } from './waiting-calls.ts';
 
-interface ServiceRoundDeps extends Pick<RoundDeps, 'platform' | 'options' | 'replica' | 'wake'> {
+interface ServiceRoundDeps extends WaitingDeps, Pick<RoundDeps, 'options' | 'replica' | 'wake'> {
   readonly health: Pick<Health, 'isReadable'>;
 }
 
@@ -28,50 +29,82 @@ interface DraftedCall extends RoundCall {
 
 /**
  * Opens the rounds in which a leader runs the handlers of a service, and replaces each call with its writes. Every command of a service
- * passes a round, so the calls wait whenever no round can open.
+ * passes a round, so the calls wait whenever no round can open. {@link WaitingCalls} decides their order.
  */
 export class ServiceRounds implements Rounds {
   readonly holdsLog = false;
   readonly #deps: ServiceRoundDeps;
   readonly #service: RoundHooks;
   readonly #envelopeWriter = new ByteWriter(ENVELOPE_BUFFER_BYTES);
+  readonly #waiting: WaitingCalls;
+  /** The term in which the waiting calls were parked. */
+  #term = 0;
   #wakeTimer: Timer | null = null;
 
   constructor(deps: ServiceRoundDeps, service: RoundHooks) {
     this.#deps = deps;
     this.#service = service;
+    this.#waiting = new WaitingCalls(deps, service.turns());
   }
 
   needsPreparation(): boolean {
     return true;
   }
 
-  endTurn(): void {}
+  endTurn(): void {
+    const driver = this.#deps.replica?.driver;
+    if (!driver?.leads || driver.term !== this.#term) this.#waiting.clear();
+    this.#term = driver?.term ?? 0;
+  }
 
   open(capacity: Capacity, queued: QueuedCommands): Round | null {
-    if (queued.isEmpty()) return PLAIN_ROUND;
+    const nextMs = queued.isEmpty() ? this.#waiting.nextMs : 0;
+    if (nextMs > 0) {
+      this.#wakeAfter(nextMs);
+      // This round stays empty, and only lets the backlog see that nothing is queued.
+      return PLAIN_ROUND;
+    }
     const { replica } = this.#deps;
     if (replica === null || !this.#isStateUsable(replica)) return null;
     // Later leaders count this one by its committed entry, even if its first handler ends the process.
     if (replica.applier.at.term !== replica.driver.term) return null;
     if (this.#service.pauseMs() > 0) {
-      this.#wakeAfterPause();
+      this.#wakeAfter(this.#service.pauseMs());
       return null;
     }
     const position = reserveLogEnd(replica)?.position;
-    if (position === undefined) return null;
-    const finish = (drafts: EntryDraft[]): void => {
-      const calls = listCalls(replica, position, drafts, (command) => this.#abandons(replica, command));
-      if (calls.length === 0) return;
-      drafts.length = this.#replaceCalls(drafts, calls, this.#prepare(replica, calls, capacity));
-      // Without a proposal, nothing else would start the next round.
-      if (drafts.length === 0) this.#wakeAfterPause();
-    };
-    return { ...PLAIN_ROUND, takesAll: false, position, finish };
+    return position === undefined ? null : this.#createRound(replica, position, capacity);
   }
 
   close(): void {
     this.#wakeTimer?.cancel();
+    this.#waiting.clear();
+  }
+
+  #createRound(replica: ForkedReplica, position: ProposalPosition, capacity: Capacity): Round {
+    const waiting = this.#waiting;
+    let [offered, kept] = [0, 0];
+    return {
+      takesAll: false,
+      position,
+      begin: (drafts) => waiting.begin(drafts, capacity),
+      add: (drafts, envelope, hasBarriers) => waiting.add(drafts, envelope, hasBarriers),
+      finish: (drafts) => {
+        waiting.addCostly(drafts);
+        offered = drafts.length;
+        const calls = listCalls(replica, position, drafts, waiting, (command) =>
+          this.#abandons(replica, command),
+        );
+        if (calls.length > 0)
+          drafts.length = this.#replaceCalls(drafts, calls, this.#prepare(replica, calls, capacity));
+        kept = drafts.length;
+      },
+      end: (outcome) => {
+        const nextMs = waiting.end(outcome === 'appended' ? kept : 0, offered);
+        // Without a proposal, nothing else would start the next round.
+        if (outcome === 'empty') this.#wakeAfter(nextMs);
+      },
+    };
   }
 
   /** Writes that were computed from a wrong state would spread to every replica. */
@@ -129,11 +162,11 @@ export class ServiceRounds implements Rounds {
     return drafts.length;
   }
 
-  #wakeAfterPause(): void {
-    this.#wakeTimer ??= this.#deps.platform.clock.setTimer(Math.ceil(this.#service.pauseMs()), () => {
-      this.#wakeTimer = null;
-      this.#deps.wake();
-    });
+  #wakeAfter(ms: number): void {
+    this.#wakeTimer?.cancel();
+    this.#wakeTimer = Number.isFinite(ms)
+      ? this.#deps.platform.clock.setTimer(Math.ceil(ms), () => this.#deps.wake())
+      : null;
   }
 }
 
@@ -145,12 +178,14 @@ function listCalls(
   { applier, driver }: ForkedReplica,
   { after, stamp }: ProposalPosition,
   drafts: EntryDraft[],
+  waiting: Pick<WaitingCalls, 'isShed'>,
   abandons: (command: Uint8Array) => boolean,
 ): DraftedCall[] {
   const sessions = applier.sessions.preview(stamp);
   const entry = { term: driver.term, stamp };
   const calls: DraftedCall[] = [];
-  for (const [at, { payload }] of drafts.entries()) {
+  for (const [at, { kind, payload }] of drafts.entries()) {
+    if (kind === EntryKind.empty) continue;
     const envelope = decodeEnvelope(payload);
     const index = (after + 1 + at) as Index;
     if (envelope.type === 'close') sessions.close(envelope.session);
@@ -163,10 +198,13 @@ function listCalls(
         drafts[at] = { kind: EntryKind.command, payload: encodeEnvelope({ ...place, type: 'fill' }) };
         continue;
       }
+      const isShed = waiting.isShed(at);
       calls.push({
         command: envelope.command,
         context: applier.createContext(index, entry),
-        mayRun: /* mark: call-is-next */ isNext && envelope.of === 1,
+        mayRun: /* mark: call-is-next */ isNext && envelope.of === 1 && !isShed,
+        isShed,
+        session: place?.session,
         envelope,
         at,
       });

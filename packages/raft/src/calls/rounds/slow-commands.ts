@@ -12,9 +12,10 @@ import type { ProposalPosition } from '../../engine/io.ts';
 import { slowCommandLimitMs } from '../../engine/timing.ts';
 import type { Backlog } from '../backlog.ts';
 import { type ForkedReplica, LogEndFork } from './log-end-fork.ts';
-import { type ParkedEnvelope, ParkedSessions } from './parked-sessions.ts';
+import type { ParkedEnvelope } from './parked-sessions.ts';
 import { encodePrepared, type PreparedRounds, type RoundDeps } from './prepared-round.ts';
 import type { QueuedCommands } from './rounds.ts';
+import { SlowSessions } from './slow-sessions.ts';
 
 /**
  * A slow command always takes this many entries, and is applied at the last. Its index is therefore known before it runs. Followers receive
@@ -50,7 +51,7 @@ interface LogHold {
  * Between two slow commands, everything that was queued meanwhile is proposed, so that leases are renewed in time.
  */
 export class SlowCommands {
-  readonly parked: ParkedSessions;
+  readonly parked: SlowSessions;
   readonly #rounds: PreparedRounds;
   readonly #deps: SlowDeps;
   #term = 0 as Term;
@@ -66,7 +67,7 @@ export class SlowCommands {
   constructor(deps: SlowDeps, rounds: PreparedRounds) {
     this.#deps = deps;
     this.#rounds = rounds;
-    this.parked = new ParkedSessions(
+    this.parked = new SlowSessions(
       () => deps.platform.clock.now(),
       (payload) => rounds.mustSplit(payload),
     );

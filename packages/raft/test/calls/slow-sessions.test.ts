@@ -2,8 +2,8 @@ import { EntryKind } from '@smalti/core';
 import { sessionKeyAt } from '@smalti/core/client-session';
 import { type EntryDraft, encodeEnvelope } from '@smalti/core/internal';
 import { expect, it } from 'vitest';
-import { ParkedSessions } from '../../src/calls/rounds/parked-sessions.ts';
 import { UNPREPARED_ROUND } from '../../src/calls/rounds/prepared-round.ts';
+import { SlowSessions } from '../../src/calls/rounds/slow-sessions.ts';
 
 const CAPACITY = { entries: 100, bytes: 1e6 };
 
@@ -17,19 +17,25 @@ function envelope(session: number, sequence: number, part = 0, of = 1): Uint8Arr
   return encodeEnvelope({ type: 'command', ...place, part, of, command: Uint8Array.of(sequence) });
 }
 
+function offer(parked: SlowSessions, payload: Uint8Array) {
+  const drafts: EntryDraft[] = [];
+  parked.draftOrPark(drafts, payload, UNPREPARED_ROUND);
+  return drafts[0];
+}
+
 /** Returns sessions in which the first command of session 1 is slow. */
 function withSlowCommand() {
   const slow = envelope(1, 1);
-  const parked = new ParkedSessions(
+  const parked = new SlowSessions(
     () => 0,
     (payload) => payload === slow,
   );
-  expect(parked.draftOrPark(slow, UNPREPARED_ROUND)?.kind).toBe(EntryKind.empty);
+  expect(offer(parked, slow)?.kind).toBe(EntryKind.empty);
   parked.endProposal(true);
   return parked;
 }
 
-function drained(parked: ParkedSessions, capacity = CAPACITY, isAppended = true) {
+function drained(parked: SlowSessions, capacity = CAPACITY, isAppended = true) {
   const drafts: EntryDraft[] = [];
   parked.drain(drafts, UNPREPARED_ROUND, capacity);
   parked.endProposal(isAppended);
@@ -38,9 +44,7 @@ function drained(parked: ParkedSessions, capacity = CAPACITY, isAppended = true)
 
 it('parks only the session of a slow command, and releases it in order', () => {
   const parked = withSlowCommand();
-  const kinds = [envelope(1, 2), envelope(2, 1), envelope(1, 3)].map(
-    (each) => parked.draftOrPark(each, UNPREPARED_ROUND)?.kind,
-  );
+  const kinds = [envelope(1, 2), envelope(2, 1), envelope(1, 3)].map((each) => offer(parked, each)?.kind);
   expect(kinds).toEqual([EntryKind.empty, EntryKind.command, EntryKind.empty]);
   expect(drained(parked)).toEqual([]);
   parked.removeSlow();
@@ -50,10 +54,10 @@ it('parks only the session of a slow command, and releases it in order', () => {
 
 it('forgets what a refused proposal has parked, and keeps what it has drained', () => {
   const parked = withSlowCommand();
-  parked.draftOrPark(envelope(1, 2), UNPREPARED_ROUND);
+  offer(parked, envelope(1, 2));
   parked.endProposal(true);
   // The sender takes this one back, and may report that it was not applied.
-  parked.draftOrPark(envelope(1, 3), UNPREPARED_ROUND);
+  offer(parked, envelope(1, 3));
   parked.endProposal(false);
   parked.removeSlow();
   expect(drained(parked, CAPACITY, false)).toEqual([envelope(1, 2)]);
@@ -64,7 +68,7 @@ it('forgets what a refused proposal has parked, and keeps what it has drained', 
 it('never ends a proposal within an atomic run', () => {
   const parked = withSlowCommand();
   const run = [0, 1, 2].map((part) => envelope(1, 2, part, 3));
-  for (const each of [...run, envelope(1, 3)]) parked.draftOrPark(each, UNPREPARED_ROUND);
+  for (const each of [...run, envelope(1, 3)]) offer(parked, each);
   parked.endProposal(true);
   parked.removeSlow();
   expect(drained(parked, { ...CAPACITY, entries: 1 })).toEqual(run);

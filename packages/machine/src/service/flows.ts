@@ -1,0 +1,221 @@
+import { HIDDEN_PREFIX } from '../handler-table.ts';
+import type { ServiceCall } from './codecs.ts';
+
+/** A run of at least this many milliseconds is costly. Only such a run creates a record, which also bounds their number. */
+const COSTLY_MS = 1;
+
+/** Tells apart the calls that have no caller: a client session, a connection or a handle. */
+export type Source = string | object | undefined;
+
+/** The record of one source's calls of one handler. */
+class Flow<Item> {
+  readonly waiters = new Set<Waiter<Item>>();
+  /** True if the last run was costly. */
+  isCostly = false;
+  costlyAt = Number.NEGATIVE_INFINITY;
+  longAt = Number.NEGATIVE_INFINITY;
+  lane: Lane<Item>;
+
+  constructor(lane: Lane<Item>) {
+    this.lane = lane;
+  }
+}
+
+/** The flows of one handler that have waiting calls, in the order of their turns. */
+interface Lane<Item> {
+  readonly flows: Set<Flow<Item>>;
+  waitsForPause: boolean;
+  /** The lane with the lowest number has been served least recently. */
+  lastTurn: number;
+}
+
+class HandlerFlows<Item> {
+  /** The flows that have recently caused a long block. */
+  readonly long: Lane<Item> = { flows: new Set(), waitsForPause: true, lastTurn: 0 };
+  /** The other flows. They wait for a pause only if the last of them ran long, because the handler may have become slow for everybody. */
+  readonly short: Lane<Item> = { flows: new Set(), waitsForPause: false, lastTurn: 0 };
+  readonly bySource = new Map<Source, Flow<Item>>();
+  /** The sources without a costly run share this flow. Otherwise each new connection would go first. */
+  readonly newcomers = new Flow(this.short);
+}
+
+/** A call that waits in {@link Flows}. */
+export class Waiter<Item> {
+  readonly item: Item;
+  readonly call: ServiceCall;
+  readonly source: Source;
+  readonly #quick: Set<Waiter<Item>>;
+  #flow: Flow<Item> | null = null;
+
+  constructor(item: Item, call: ServiceCall, source: Source, quick: Set<Waiter<Item>>) {
+    this.item = item;
+    this.call = call;
+    this.source = source;
+    this.#quick = quick.add(this);
+  }
+
+  leave(): void {
+    const flow = this.#flow;
+    (flow?.waiters ?? this.#quick).delete(this);
+    if (flow?.waiters.size === 0) flow.lane.flows.delete(flow);
+  }
+
+  /** Moves the call to the end of a flow, or of the quick calls. */
+  moveTo(flow: Flow<Item> | null): void {
+    this.leave();
+    this.#flow = flow;
+    (flow?.waiters ?? this.#quick).add(this);
+    flow?.lane.flows.add(flow);
+  }
+}
+
+interface FlowsDeps {
+  /** A record lasts this long after its last costly run, and for as long as its calls wait. */
+  readonly recordMs: number;
+  /** Returns how long the lanes that wait for a pause must still wait. */
+  pauseMs(): number;
+  isBarred(call: ServiceCall): boolean;
+}
+
+/**
+ * A fair queue for the commands, or the queries, of a service. A *flow* is one source's calls of one handler. Its calls are *quick*, and run
+ * in arrival order, unless its last run was costly. Costly calls take turns: first among the lanes, then among the flows of a lane. So a
+ * handler with many callers gets no more turns than another.
+ *
+ * A call is classified when it reaches the front, so listing the next calls takes no longer in a long queue.
+ */
+export class Flows<Item> {
+  readonly #deps: FlowsDeps;
+  readonly #handlers = new Map<string, HandlerFlows<Item>>();
+  readonly #quick = new Set<Waiter<Item>>();
+  #turnCount = 0;
+  #sweptAt = Number.NEGATIVE_INFINITY;
+
+  constructor(deps: FlowsDeps) {
+    this.#deps = deps;
+  }
+
+  /** True if a call waits in a lane that a pause holds up. */
+  get hasLongCalls(): boolean {
+    return this.#busyLanes().some((lane) => lane.waitsForPause);
+  }
+
+  /** Queues a call until its waiter leaves. */
+  add(item: Item, call: ServiceCall, source: Source): Waiter<Item> {
+    return new Waiter(item, call, source, this.#quick);
+  }
+
+  /** Returns null for a quick call, and otherwise how long the call must wait for a pause. */
+  waitMs(call: ServiceCall, source: Source): number | null {
+    const flow = this.#flowOf(call, source);
+    return flow && this.#waitMsOf(flow.lane);
+  }
+
+  /** Returns the time until a queued call may run, or infinity if there is none. */
+  nextMs(): number {
+    return this.#quick.size > 0 ? 0 : Math.min(...this.#busyLanes().map((lane) => this.#waitMsOf(lane)));
+  }
+
+  /** Lists the quick calls, in arrival order. */
+  *quick(): Generator<Item> {
+    for (const waiter of this.#quick) {
+      const flow = this.#flowOf(waiter.call, waiter.source);
+      if (flow === null) yield waiter.item;
+      else waiter.moveTo(flow);
+    }
+  }
+
+  /** Lists the costly calls that may run now, in the order of their turns. */
+  *due(): Generator<Item> {
+    const lanes = this.#busyLanes().filter((lane) => this.#waitMsOf(lane) === 0);
+    for (const lane of lanes.sort((a, b) => a.lastTurn - b.lastTurn))
+      for (const flow of lane.flows)
+        for (const waiter of flow.waiters) {
+          const current = this.#flowOf(waiter.call, waiter.source) ?? flow;
+          if (current === flow) yield waiter.item;
+          else waiter.moveTo(current);
+        }
+  }
+
+  all(): Item[] {
+    const costly = this.#busyLanes().flatMap(({ flows }) =>
+      [...flows].flatMap(({ waiters }) => [...waiters]),
+    );
+    return [...costly, ...this.#quick].map(({ item }) => item);
+  }
+
+  /** Records a run, which ends the turn of its flow. `isLong` is true if the run is to blame for a long block. */
+  record({ name, caller }: ServiceCall, source: Source, ms: number, isLong: boolean, now: number): void {
+    const isCostly = isLong || ms >= COSTLY_MS;
+    // A call that runs no handler of the user never waits for a turn.
+    if (isCostly && !this.#handlers.has(name) && name !== '' && !name.startsWith(HIDDEN_PREFIX))
+      this.#handlers.set(name, new HandlerFlows());
+    const handler = this.#handlers.get(name);
+    if (handler === undefined) return;
+    const { short, long, bySource, newcomers } = handler;
+    let flow = bySource.get(caller || source);
+    (flow?.lane ?? short).lastTurn = ++this.#turnCount;
+    if (flow?.lane !== long) {
+      short.waitsForPause = isLong;
+      if (!flow?.isCostly) endTurn(newcomers, short, isCostly, now);
+    }
+    if (flow === undefined) {
+      if (!isCostly) return;
+      flow = new Flow(short);
+      bySource.set(caller || source, flow);
+    }
+    if (isLong) flow.longAt = now;
+    if (isLong && long.flows.size === 0) long.lastTurn = ++this.#turnCount;
+    // A flow that mixes quick and long inputs stays in the long lane, so that it does not hold up the short lane again and again.
+    endTurn(flow, now - flow.longAt < this.#deps.recordMs ? long : short, isCostly, now);
+  }
+
+  /** Classifies the waiting calls of a flow again, because some of them are now barred, and fail without a turn. */
+  reclassify({ name, caller }: ServiceCall, source: Source): void {
+    for (const waiter of this.#handlers.get(name)?.bySource.get(caller || source)?.waiters ?? [])
+      waiter.moveTo(null);
+  }
+
+  /** Drops the expired records, at most ten times in a record's life. */
+  sweep(now: number): void {
+    const { recordMs } = this.#deps;
+    if (now - this.#sweptAt < recordMs / 10) return;
+    this.#sweptAt = now;
+    const isExpired = ({ waiters, costlyAt }: Flow<Item>) => waiters.size === 0 && now - costlyAt > recordMs;
+    for (const [name, { bySource, newcomers }] of this.#handlers) {
+      for (const [source, flow] of bySource) if (isExpired(flow)) bySource.delete(source);
+      if (bySource.size === 0 && isExpired(newcomers)) this.#handlers.delete(name);
+    }
+  }
+
+  /** Returns null for a quick call. */
+  #flowOf(call: ServiceCall, source: Source): Flow<Item> | null {
+    const handler = this.#handlers.get(call.name);
+    if (handler === undefined) return null;
+    const own = handler.bySource.get(call.caller || source);
+    const flow = own?.isCostly || own?.lane === handler.long ? own : handler.newcomers;
+    const takesTurns = flow.isCostly || this.#waitMsOf(flow.lane) > 0;
+    return takesTurns && !this.#deps.isBarred(call) ? flow : null;
+  }
+
+  #waitMsOf(lane: Lane<Item>): number {
+    return lane.waitsForPause ? this.#deps.pauseMs() : 0;
+  }
+
+  #busyLanes(): Lane<Item>[] {
+    return [...this.#handlers.values()]
+      .flatMap(({ short, long }) => [short, long])
+      .filter(({ flows }) => flows.size > 0);
+  }
+}
+
+/** Moves a flow that has run to the end of a lane. */
+function endTurn<Item>(flow: Flow<Item>, lane: Lane<Item>, isCostly: boolean, now: number): void {
+  flow.isCostly = isCostly;
+  if (isCostly) flow.costlyAt = now;
+  if (flow.waiters.size > 0) {
+    flow.lane.flows.delete(flow);
+    lane.flows.add(flow);
+  }
+  flow.lane = lane;
+}

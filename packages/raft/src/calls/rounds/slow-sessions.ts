@@ -1,0 +1,126 @@
+import { EntryKind } from '@smalti/core';
+import type { SessionKey } from '@smalti/core/client-session';
+import { decodeEnvelope, type EntryDraft } from '@smalti/core/internal';
+import { MAX_BATCH_BYTES } from '../../api/defaults.ts';
+import type { Capacity } from '../backlog.ts';
+import { type ParkedEnvelope, ParkedSessions } from './parked-sessions.ts';
+import type { PreparedRound } from './prepared-round.ts';
+
+/** Parks the client session of each slow command, and releases the rest of that session once the command has run. */
+export class SlowSessions {
+  readonly #parked: ParkedSessions;
+  readonly #mustSplit: (payload: Uint8Array) => boolean;
+  /** The sessions whose first envelope is a slow command, in the order in which those commands will run. */
+  readonly #slow = new Set<SessionKey>();
+  /** The current proposal has added these sessions to `#slow`. */
+  readonly #foundSlow: SessionKey[] = [];
+
+  constructor(now: () => number, mustSplit: (payload: Uint8Array) => boolean) {
+    this.#parked = new ParkedSessions(now);
+    this.#mustSplit = mustSplit;
+  }
+
+  get isEmpty(): boolean {
+    return this.#parked.size === 0;
+  }
+
+  get bytes(): number {
+    return this.#parked.bytes;
+  }
+
+  /** True if a session's envelopes no longer wait for a slow command. */
+  get hasReleased(): boolean {
+    return this.#parked.size > this.#slow.size;
+  }
+
+  /** The slow command that runs next, or undefined. */
+  get nextSlow(): ParkedEnvelope | undefined {
+    const [session] = this.#slow;
+    return session === undefined ? undefined : this.#parked.first(session);
+  }
+
+  /** Adds the entry for a new envelope. Returns false if the round cannot take it. */
+  draftOrPark(drafts: EntryDraft[], payload: Uint8Array, round: PreparedRound): boolean {
+    if (!this.isEmpty) {
+      const envelope = decodeEnvelope(payload);
+      if (envelope.type !== 'plain' && /* mark: session-is-parked */ this.#parked.first(envelope.session))
+        return this.#park(drafts, envelope.session, payload, round);
+    }
+    const prepared = this.#prepare(payload, round);
+    if (prepared instanceof Uint8Array) {
+      drafts.push({ kind: EntryKind.command, payload: prepared });
+      return true;
+    }
+    // More slow commands may follow, and finding each takes a round. Commands that need no round must not wait behind them.
+    if (prepared === null && /* mark: queue-waits-for-round */ !this.#slow.size) return false;
+    const { session } = decodeEnvelope(payload) as { readonly session: SessionKey };
+    if (prepared === 'slow') this.#markSlow(session);
+    return this.#park(drafts, session, payload, round);
+  }
+
+  /** Adds the entries of the envelopes that no longer wait for a slow command, as far as the round and `capacity` allow. */
+  drain(drafts: EntryDraft[], round: PreparedRound, capacity: Capacity): void {
+    if (!this.hasReleased) return;
+    const parked = this.#parked;
+    let bytesLeft = Math.min(MAX_BATCH_BYTES, capacity.bytes);
+    for (const session of parked.sessions()) {
+      if (this.#slow.has(session)) continue;
+      for (let next = parked.first(session); next !== undefined; next = parked.first(session)) {
+        if ((bytesLeft <= 0 || drafts.length >= capacity.entries) && !continuesRun(next.payload)) break;
+        const prepared = this.#prepare(next.payload, round);
+        if (prepared === 'slow') this.#markSlow(session);
+        if (prepared === 'slow' || prepared === null) break;
+        parked.take(session, drafts.length);
+        drafts.push({ kind: EntryKind.command, payload: prepared });
+        bytesLeft -= prepared.length;
+      }
+    }
+  }
+
+  /**
+   * Ends a proposal. If the proposal was refused, its envelopes are queued again, so they must not stay parked. Returns true if the
+   * proposal has found a slow command.
+   */
+  endProposal(isAppended: boolean): boolean {
+    const found = this.#foundSlow.splice(0);
+    this.#parked.endProposal(isAppended ? Number.POSITIVE_INFINITY : 0);
+    if (!isAppended) for (const session of found) this.#slow.delete(session);
+    return isAppended && found.length > 0;
+  }
+
+  /** Removes {@link nextSlow}, which has been appended. */
+  removeSlow(): void {
+    const [session] = this.#slow;
+    if (session === undefined) return;
+    this.#slow.delete(session);
+    this.#parked.take(session, 0);
+    this.#parked.endProposal(1);
+  }
+
+  clear(): void {
+    this.#parked.clear();
+    this.#slow.clear();
+    this.#foundSlow.length = 0;
+  }
+
+  #prepare(payload: Uint8Array, round: PreparedRound): Uint8Array | null | 'slow' {
+    return this.#mustSplit(payload) ? 'slow' : round.next(payload);
+  }
+
+  #markSlow(session: SessionKey): void {
+    this.#slow.add(session);
+    this.#foundSlow.push(session);
+  }
+
+  #park(drafts: EntryDraft[], session: SessionKey, payload: Uint8Array, round: PreparedRound): true {
+    this.#parked.park(drafts, session, payload);
+    round.skip();
+    return true;
+  }
+}
+
+/** An atomic run must be proposed at once. */
+function continuesRun(payload: Uint8Array): boolean {
+  const envelope = decodeEnvelope(payload);
+  return 'part' in envelope && envelope.part > 0;
+}
