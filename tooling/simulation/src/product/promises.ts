@@ -355,6 +355,12 @@ export const PROMISES = {
     conditions:
       "An endless loop also fails that caller's calls of the handler [for 10 seconds](services.md#limits).",
   },
+  'slow-calls-take-turns': {
+    subject: 'Services',
+    text: "A quick call waits for a few runs of another caller's slow handler, and not for that caller's whole backlog.",
+    conditions:
+      'It calls another handler, through another client or handle. See [slow calls](services.md#slow-calls).',
+  },
   'callers-are-verified': {
     subject: 'Services',
     text: "A client's `caller` comes from its ticket. A client cannot send writes, or call an internal command, an action, or a name that its ticket does not grant. A ticket holder never gets the text of an exception.",

@@ -75,6 +75,22 @@ export const SERVICE_BUGS: readonly Bug[] = [
       replace: 'outcomes.push(outcome);',
     },
   }),
+  ...bugsFor(withService(['lone-greedy-caller'], {}), /^calls-keep-order/, {
+    'call-overtakes-its-session': {
+      what: 'A quick command is logged before the parked commands of its session',
+      marks: { 'call-follows-parked': 'undefined' },
+    },
+    'unrun-calls-leave-the-park': {
+      what: 'Parked commands are lost if their round ends before it has run them',
+      marks: { 'appended-drafts': "(type === 'take' ? Infinity : appended)" },
+      symptom: /^calls-keep-order|^slow-calls-take-turns/,
+    },
+    'calls-run-in-arrival-order': {
+      what: 'Other callers wait for the whole burst of a greedy one',
+      marks: { 'round-is-contended': 'false' },
+      symptom: /^slow-calls-take-turns/,
+    },
+  }),
   ...bugsFor(withService(['switch', 'leader-change'], { origin: 'rolling switch' }), /^no-unexpected-error/, {
     'switch-comes-early': {
       what: 'An upgraded node uses the forms of a service while other members still run defineMachine',

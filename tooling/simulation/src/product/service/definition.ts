@@ -79,6 +79,8 @@ export interface HandlerObserver {
   isSlow(call: LimitedCall): boolean;
   /** Uses up the time of the running handler. Returns true if the call has had an overrun before. */
   overrun(call: LimitedCall): boolean;
+  /** Blocks the process for this part of the time limit, by default for the current cost of the workload's commands. */
+  spend(cost?: number): void;
   /** Does the work of the action `notify`. */
   notify(task: TaskInput, context: ActionContext): Promise<void>;
 }
@@ -184,6 +186,7 @@ export function createService({ edition, version }: Code, observer?: HandlerObse
       run.reason = observer.overrun(call) ? 'time-limit' : 'its first overrun';
       return guarded(() => state.recent.get('last'));
     }
+    observer?.spend();
     const failure = FAILURES.find(([, probability]) => random() < probability);
     // The result of a scheduled command is dropped, so it cannot be too large.
     if (failure === undefined || (failure[0] === 'too-large' && typeof input !== 'number')) return value;
@@ -202,6 +205,11 @@ export function createService({ edition, version }: Code, observer?: HandlerObse
       expire: { internal: true, run: handler('expire') },
       ...((edition > 1 ? added : {}) as typeof added),
       probe,
+      work(_state: State, cost: number, { at }: ServiceContext): number {
+        observer?.spend(cost);
+        return at.index;
+      },
+      ping: (_state: State, _input: undefined, { at }: ServiceContext): number => at.index,
       inflate: ({ probes }: State, [key, length]: [string, number]) =>
         void probes.set(key, 'v'.repeat(length)),
     },
@@ -211,6 +219,8 @@ export function createService({ edition, version }: Code, observer?: HandlerObse
         text: guarded(() => select(state, selection)),
       }),
       probes: listProbes,
+      work: (_state, cost: number) => observer?.spend(cost),
+      ping: (_state, _input: undefined) => 0,
       endless({ recent }, id: number, { caller }) {
         observer?.overrun({ name: 'endless', caller, id });
         return guarded(() => recent.get('last'));

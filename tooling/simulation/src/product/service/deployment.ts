@@ -46,6 +46,10 @@ export class Deployment {
   failsRead: ((node: TestNode, name: ChunkName) => boolean) | null = null;
   /** Called after the writes of a handler. The run exceeds its time limit if it returns true. */
   isSlow: ((call: LimitedCall) => boolean) | null = null;
+  /** Returns the part of the time limit that a run of the workload's commands takes. */
+  drawCost: (() => number) | null = null;
+  /** The time limit of a handler, in milliseconds. */
+  timeLimitMs = 0;
   readonly version: number;
   readonly #cluster: Cluster;
   readonly #shape: ServiceShape;
@@ -142,6 +146,7 @@ export class Deployment {
       },
       isSlow: (call) => this.isSlow?.(call) === true,
       overrun: (call) => (this.#watchdogs.get(node.id) as SimulatedWatchdog).overrun(call),
+      spend: (cost = this.drawCost?.() ?? 0) => this.#watchdogs.get(node.id)?.spend(cost),
       notify: (task, context) => this.#notify(node, task, context),
     };
   }
@@ -202,6 +207,7 @@ export class Deployment {
       const watchdog = new SimulatedWatchdog(this.#cluster.world, node.host.process);
       hooks.attach = (host) => {
         this.#watchdogs.set(node.id, watchdog);
+        this.timeLimitMs = host.maxMs;
         attach(watchdog.install(host));
       };
       hooks.prepare = (calls, maxBytes) => {

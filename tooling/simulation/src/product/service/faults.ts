@@ -6,6 +6,7 @@ import type { Cluster } from '../cluster.ts';
 import type { Fault } from '../plan.ts';
 import { apiOf, identityOf } from './api.ts';
 import type { Deployment } from './deployment.ts';
+import { runGreedyCaller } from './greedy-caller.ts';
 
 /** Only the runs with a service have these faults. */
 export const SERVICE_FAULTS: Readonly<Record<string, Fault>> = {
@@ -52,6 +53,14 @@ export const SERVICE_FAULTS: Readonly<Record<string, Fault>> = {
         cluster.world.fail('failed-calls-store-nothing', `slow handlers have ended the term ${before}`);
       return wasInjected;
     },
+  },
+  /** Handlers take time, and one process sends a burst of slow calls, among other faults. */
+  'greedy-caller': { inject: (cluster) => runGreedyCaller(cluster, false) },
+  /** The same happens in a healthy cluster, where the waits of the other processes have a bound. */
+  'lone-greedy-caller': {
+    solo: 'rough',
+    suits: ({ ephemeral }) => ephemeral === 0,
+    inject: (cluster) => runGreedyCaller(cluster, true),
   },
   /** A paged node fails to read a chunk. Mostly, that happens in a handler on the leader. */
   'unreadable-chunk': {

@@ -4,8 +4,8 @@ import type { World } from '../world.ts';
 
 /** A call that has timed out bars similar calls for this long, counted from the end of the pause that it causes. */
 const BAR_MS = 10_000;
-/** That pause lasts less than this many time limits. */
-const MAX_PAUSE_LIMITS = 5;
+/** That pause lasts less than this many time limits, even if it lengthens earlier ones. */
+const MAX_PAUSE_LIMITS = 15;
 
 /** The time limit tells calls apart by these fields. */
 export interface LimitedCall {
@@ -53,6 +53,11 @@ export class SimulatedWatchdog {
     };
   }
 
+  /** Blocks the process for this part of the time limit. */
+  spend(cost: number): void {
+    if (cost > 0) this.#blockUntil(this.#now + cost * this.#maxMs);
+  }
+
   /** Blocks the process until the running handler has exceeded its time limit. Returns true if the call has done that here before. */
   overrun(call: LimitedCall): boolean {
     const [world, watched] = [this.#world, this.#watched];
@@ -90,7 +95,9 @@ export class SimulatedWatchdog {
     const { sim } = this.#world;
     this.#blockedUntil = time;
     this.#process.pause();
-    sim.schedule(time - sim.now, 'end of a handler', () => this.#process.resume());
+    sim.schedule(time - sim.now, 'end of a handler', () => {
+      if (this.#blockedUntil === time) this.#process.resume();
+    });
   }
 }
 

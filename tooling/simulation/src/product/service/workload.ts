@@ -29,6 +29,7 @@ export const SERVICE_WORKLOAD: Workload = {
     'failed read in a handler',
     'unversioned switch',
     'query that times out',
+    'call beside a greedy caller',
     'logged call on an upgraded node',
     'call of an old client after the switch',
   ].map((each) => `service ${each}`),
