@@ -175,7 +175,6 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/log-end-fork',
     'raft/parked-sessions',
     'raft/slow-commands',
-    'raft/waiting-calls',
     'raft/proposals:MAX_ROUND_ENTRIES',
     'raft/commands:MAX_LOST_LEADERS',
   ],
