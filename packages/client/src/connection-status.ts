@@ -1,4 +1,5 @@
 import type { SmaltiError } from '@smalti/core';
+import { runDetached } from '@smalti/core/internal';
 import type { Link } from './link.ts';
 import type { ClientPlatform } from './platform.ts';
 
@@ -47,7 +48,7 @@ export class StatusReporter {
   }
 
   listen(listener: ConnectionListener): () => void {
-    const own: ConnectionListener = (status) => listener(status);
+    const own: ConnectionListener = (status) => runDetached(() => listener(status));
     this.#listeners.add(own);
     return () => void this.#listeners.delete(own);
   }

@@ -1,4 +1,5 @@
 import type { Timer } from '@smalti/core';
+import { captureContext } from '@smalti/core/internal';
 import type { ClientPlatform } from './platform.ts';
 import { MAX_HELLO_BYTES } from './protocol/limits.ts';
 
@@ -25,7 +26,9 @@ export class TicketFetcher {
 
   constructor(platform: ClientPlatform, source: () => string | Promise<string>) {
     this.#platform = platform;
-    this.#source = source;
+    // The function may read its user from the async context, so each call gets that of the request that has connected.
+    const runInContext = captureContext();
+    this.#source = () => runInContext(source);
   }
 
   /** Schedules the renewal of a ticket that expires in `lifeMs`. */

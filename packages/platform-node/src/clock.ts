@@ -1,9 +1,10 @@
 import type { Clock, Timer } from '@smalti/core';
+import { inModuleScope } from './module-scope.ts';
 
 /** The longest delay that a Node.js timer supports. For longer delays the timer is rearmed. */
 const MAX_DELAY_MS = 2 ** 31 - 1;
 
-/** The Node.js clock: monotonic time since process start, the machine's wall clock, and timers that never fire early. */
+/** The Node.js clock: monotonic time since process start, the machine's wall clock, and timers that never fire early, nor in a request's async context. */
 export const nodeClock: Clock = Object.freeze({
   now: () => performance.now(),
   wallNow: () => Date.now(),
@@ -19,7 +20,7 @@ export const nodeClock: Clock = Object.freeze({
       if (performance.now() < due) arm();
       else fire();
     };
-    arm();
+    inModuleScope(arm);
     return { cancel: () => clearTimeout(handle) };
   },
 });

@@ -1,6 +1,7 @@
 import { performance } from 'node:perf_hooks';
 import type { Scheduler } from '@smalti/core';
 import { IdlePacer } from './idle-pacer.ts';
+import { inModuleScope } from './module-scope.ts';
 
 /** The maximum number of rounds of end-of-turn work in one event loop turn. Work scheduled after that waits for the next turn. */
 const MAX_ROUNDS = 8;
@@ -8,7 +9,7 @@ const MAX_ROUNDS = 8;
 /**
  * Schedules work on the Node.js event loop. End-of-turn work runs after the poll phase, so one event loop turn includes all available
  * socket input. If end-of-turn work schedules more such work, the new work runs straight afterwards. The number of these rounds is
- * limited, so that I/O is never starved.
+ * limited, so that I/O is never starved. Work runs outside the async context of the request that has scheduled it.
  */
 export class NodeScheduler implements Scheduler {
   readonly pacer = new IdlePacer({
@@ -25,13 +26,13 @@ export class NodeScheduler implements Scheduler {
   }
 
   nextTurn(work: () => void): void {
-    setImmediate(work);
+    inModuleScope(() => setImmediate(work));
   }
 
   #scheduleRun(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    setImmediate(() => this.#run());
+    inModuleScope(() => setImmediate(() => this.#run()));
   }
 
   #run(): void {

@@ -113,7 +113,8 @@ it('needs no real I/O, which the virtual clock would outrun', async () => {
     hook.disable();
   }
   expect(runs).toBe(1);
-  expect([...resources]).toEqual(['PROMISE']);
+  // Smalti's own resources are only async scopes.
+  expect([...resources].sort()).toEqual(['PROMISE', 'Smalti']);
 });
 
 it.each(['node', 'crashed node', 'client'])('close ends the loops and streams of a %s', async (kind) => {

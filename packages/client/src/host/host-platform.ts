@@ -1,4 +1,5 @@
 import { type Clock, type Logger, type Random, SmaltiError, silentLogger, type Timer } from '@smalti/core';
+import { runDetached } from '@smalti/core/internal';
 import { nodeDialer } from '#node-dialer';
 import type { ClientPlatform, Dial } from '../platform.ts';
 
@@ -59,7 +60,7 @@ export class SleepAwareClock implements Clock {
     const due = this.now() + delayMs;
     const check = (): void => {
       const leftMs = due - this.now();
-      if (leftMs <= 0) fire();
+      if (leftMs <= 0) runDetached(fire);
       else timer = host.setTimeout(check, Math.min(leftMs, TIMER_STEP_MS));
     };
     let timer = host.setTimeout(check, Math.min(Math.max(0, delayMs), TIMER_STEP_MS));
@@ -94,11 +95,13 @@ export async function hostPlatform(
       // The line is lost. A broken logger must not stop the client.
     }
   };
+  const open = dial ?? globalDialer(host);
   return {
     clock: new SleepAwareClock(host),
     random,
     logger: { ...silentLogger, warn },
-    dial: dial ?? globalDialer(host),
+    // A socket serves all requests, and would keep the async context of the one that opens it.
+    dial: (url, events) => runDetached(() => open(url, events)),
   };
 }
 

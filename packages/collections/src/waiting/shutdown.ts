@@ -1,4 +1,5 @@
 import { type Clock, SmaltiError } from '@smalti/core';
+import { runDetached } from '@smalti/core/internal';
 import { continuous, Notifier } from './deadline.ts';
 
 /** After the close timeout, work has this long to react to its signal and give its lock or job back. */
@@ -91,7 +92,8 @@ export class Shutdown {
       this.#changed.notify();
     };
     const timer = timeoutMs === Number.POSITIVE_INFINITY ? null : this.#clock.setTimer(timeoutMs, timeOut);
-    this.#closed ??= this.#close();
+    // The listeners of the aborted signals belong to other requests than the one that closes.
+    this.#closed ??= runDetached(() => this.#close());
     await this.#closed;
     timer?.cancel();
   }

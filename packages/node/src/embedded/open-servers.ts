@@ -1,3 +1,4 @@
+import { runDetached } from '@smalti/core/internal';
 import type { KvMachine } from '@smalti/keyspace';
 import { type LoggerLike, toLogger } from '@smalti/platform-node';
 import { NodeMetrics } from '../metrics/node-metrics.ts';
@@ -54,7 +55,7 @@ export async function openServers(
   const logger = toLogger(given.logger);
   const service = new ExternalGroupService(held);
   try {
-    const servers = await NodeServers.open(service, settings, logger, deps.loadProtocols);
+    const servers = await runDetached(() => NodeServers.open(service, settings, logger, deps.loadProtocols));
     const { resp: redis, http } = servers;
     service.servers = servers;
     service.addresses = { resp: redis ?? '', http: http ?? '' };

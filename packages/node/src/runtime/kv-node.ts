@@ -6,7 +6,7 @@ import {
   type SmaltiError,
   silentMeter,
 } from '@smalti/core';
-import { checkMachineDescriptor, serviceOf } from '@smalti/core/internal';
+import { checkMachineDescriptor, runDetached, serviceOf } from '@smalti/core/internal';
 import { type KvMachine, ScriptPreparer } from '@smalti/keyspace';
 import { inlineCompressor, NodeScheduler, nodeClock, nodePlatform, nodeRandom } from '@smalti/platform-node';
 import { type Heap, processHeap } from '@smalti/platform-node/internal';
@@ -242,7 +242,8 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
         watch.close();
       }
     };
-    const started = start();
+    // The node's sockets and timers would keep the async context of a request that opens it.
+    const started = runDetached(start);
     const { abandoned } = node.#machineHost;
     if (isReal) abandoned.catch(() => recordAbortedStart(settings, started));
     return await Promise.race([started, abandoned]);

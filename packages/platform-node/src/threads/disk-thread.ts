@@ -2,6 +2,7 @@ import { AsyncResource } from 'node:async_hooks';
 import * as fs from 'node:fs';
 import { devNull } from 'node:os';
 import type { Worker } from 'node:worker_threads';
+import { inModuleScope } from '../module-scope.ts';
 import { type CallArguments, type CallName, type CallResult, callInPool, type Done } from './system-calls.ts';
 import {
   CALL_COUNT,
@@ -14,8 +15,6 @@ import {
 const START_SAMPLE_MS = 1_000;
 /** Samples are counted instead of time, so that a pause of the process does not look like a failed start. */
 const MAX_START_SAMPLES = 10;
-/** A thread keeps the async context in which it starts, so it must not start in that of a request. */
-const MODULE_SCOPE = new AsyncResource('SmaltiDiskThread');
 
 /** A descriptor that the thread has opened, and the identity of its file. */
 interface Probe {
@@ -46,7 +45,7 @@ export class DiskThread {
 
   constructor() {
     try {
-      MODULE_SCOPE.runInAsyncScope(() => this.#start());
+      inModuleScope(() => this.#start());
     } catch (error) {
       this.#failStart(error as Error);
     }

@@ -32,6 +32,7 @@ import {
   inputCheckOf,
   isKnownKind,
   nameOfEntry,
+  runDetached,
   type SessionFill,
   SKIPPED_REASON,
   violated,
@@ -170,7 +171,8 @@ export class Applier {
   /** Applies entries up to `target`, which must be committed. */
   advance(target: Index): void {
     if (target > this.#targetIndex) this.#targetIndex = target;
-    if (!this.#busy) this.#applySlice();
+    // A transport or a store may call back in the async context of any request.
+    if (!this.#busy) runDetached(() => this.#applySlice());
   }
 
   stop(): void {

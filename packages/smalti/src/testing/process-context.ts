@@ -36,11 +36,6 @@ export class ProcessContext {
     }
   }
 
-  /** Runs `work` as code of no process. */
-  exit<T>(work: () => T): T {
-    return this.#storage.run(undefined, work);
-  }
-
   /** Forgets the code of dead processes, and disables the context if no other code is running. */
   release(): void {
     for (const entry of this.#running) {

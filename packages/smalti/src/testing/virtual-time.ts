@@ -1,5 +1,6 @@
 import { preloadCron } from '@smalti/collections/cron';
 import type { Clock, Timer } from '@smalti/core';
+import { runDetached } from '@smalti/core/internal';
 import type { NodeDeps } from '@smalti/node';
 import { type SimNode, type SimProcess, Simulation } from '@smalti/simulator';
 import { ProcessContext } from './process-context.ts';
@@ -225,8 +226,8 @@ export class VirtualTime {
   wake(): void {
     if (this.#isRunning) return;
     this.#isRunning = true;
-    // The events of all processes run in this loop, whichever process has woken it.
-    void this.context.exit(() => this.#run());
+    // The events of all processes run in this loop, whichever process or request has woken it.
+    void runDetached(() => this.#run());
   }
 
   get #isDriven(): boolean {

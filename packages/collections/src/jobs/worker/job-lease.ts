@@ -1,5 +1,5 @@
 import { onAbort, SmaltiError, type Timer } from '@smalti/core';
-import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
+import { DEFAULT_CALL_TIMEOUT_MS, runDetached } from '@smalti/core/internal';
 import {
   formatJobId,
   type JobTerms,
@@ -187,7 +187,7 @@ export class JobLease {
   /** Aborts the signal. Only the first reason counts. */
   abort(reason: unknown): void {
     this.#abortReason ??= reason;
-    this.#controller?.abort(reason);
+    runDetached(() => this.#controller?.abort(reason));
   }
 
   /** Calls `listener` when this process no longer follows the job: its attempt has ended, or `close()` has timed out. */

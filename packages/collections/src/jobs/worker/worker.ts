@@ -1,4 +1,5 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
+import { runDetached } from '@smalti/core/internal';
 import { effectiveTerms, type JobExtras, NO_TERMS } from '@smalti/keyspace/wire';
 import { badOption, wholeNumber } from '../../calls/option-checks.ts';
 import { isFinalError, subjectGuard } from '../../calls/results.ts';
@@ -217,7 +218,8 @@ export class Worker<V> {
   async #startJob(lease: JobLease, ended?: () => void): Promise<void> {
     lease.slots = this.#slots;
     this.#unsettledCount++;
-    await lease.during(() => this.#runJob(lease)).catch(() => {});
+    // A job belongs neither to the request that has started the worker, nor to the job before it.
+    await runDetached(() => lease.during(() => this.#runJob(lease))).catch(() => {});
     this.#unsettledCount--;
     ended?.();
     this.#jobEnded.notify();

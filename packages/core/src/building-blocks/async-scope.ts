@@ -1,0 +1,29 @@
+// Node.js passes the `AsyncLocalStorage` context of a request on to each timer, socket and promise that the request creates. Work that
+// serves many requests would therefore run in the context of whichever request has woken it.
+
+interface AsyncScope {
+  runInAsyncScope<Result>(work: () => Result): Result;
+}
+
+/** The module is looked up instead of imported, so that this package loads in any JavaScript host. */
+interface Host {
+  readonly process?: {
+    getBuiltinModule?(
+      name: 'node:async_hooks',
+    ): { AsyncResource: new (type: string) => AsyncScope } | undefined;
+  };
+}
+
+const AsyncResource = (globalThis as Host).process?.getBuiltinModule?.('node:async_hooks')?.AsyncResource;
+
+/** Returns a function that runs work in the current async context, whoever calls it. In a browser, it only runs the work. */
+export function captureContext(): <Result>(work: () => Result) => Result {
+  if (AsyncResource === undefined) return (work) => work();
+  const captured = new AsyncResource('Smalti');
+  const createScope = () => new AsyncResource('Smalti');
+  // Each run gets a scope of its own, because on Node.js 22 `enterWith` changes the current scope for good.
+  return (work) => captured.runInAsyncScope(createScope).runInAsyncScope(work);
+}
+
+/** Runs work in a fresh async scope that belongs to no request. Node.js offers no empty context, so it has that in which Smalti was loaded. */
+export const runDetached = captureContext();
