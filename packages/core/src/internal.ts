@@ -101,6 +101,7 @@ export * from './host/checked-plugins/machine-hooks.ts';
 export type { GuardPorts } from './host/checked-plugins/plugin-guard.ts';
 export * from './host/checked-plugins/service-hooks.ts';
 export { HandlerSlice } from './host/handlers/handler-slice.ts';
+export { describeTerminations, wasTerminated } from './host/handlers/terminations.ts';
 export {
   CheckpointViews,
   type CheckpointViewsDeps,

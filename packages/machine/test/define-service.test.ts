@@ -224,6 +224,23 @@ describe('a round', () => {
     expect(watchdog).toHaveBeenCalledExactlyOnceWith(325, expect.any(Function), expect.any(Function));
   });
 
+  it('has no time limit while an inspector is open, and warns once', () => {
+    const watchdog = vi.fn((_ms: number, work: () => void) => {
+      work();
+      return true;
+    });
+    const replica = new ServiceReplica(service, {
+      watchdog: Object.assign(watchdog, { isInspectorOpen: () => true }),
+    });
+    const stopped = call((m) => {
+      replica.now += 60_000;
+      return m.size;
+    });
+    expect([replica.round(stopped), replica.ask(stopped).settle()]).toEqual([[0], [0]]);
+    expect(watchdog.mock.calls.map(([ms]) => ms)).toEqual([Infinity, Infinity]);
+    expect(replica.taskWarnings).toEqual([{ message: expect.stringContaining('inspector') }]);
+  });
+
   it('watches a limited number of promises for each call', () => {
     let onPromise: ((promise: Promise<unknown>) => void) | undefined;
     const watchdog = (_ms: number, work: () => void, report?: typeof onPromise) => {

@@ -2,4 +2,4 @@
 export { type Heap, processHeap } from './heap.ts';
 export { examinePath } from './threads/thread-claim.ts';
 export { measureVolume } from './volume-space.ts';
-export { vmWatchdog } from './watchdog.ts';
+export { vmWatchdog } from './watchdog/watchdog.ts';

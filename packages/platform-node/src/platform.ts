@@ -17,7 +17,7 @@ import { processHeap } from './heap.ts';
 import { type LoggerLike, toLogger } from './logger.ts';
 import { nodeRandom } from './random.ts';
 import { NodeScheduler } from './scheduler.ts';
-import { vmWatchdog } from './watchdog.ts';
+import { vmWatchdog } from './watchdog/watchdog.ts';
 
 /** The platform ports, which are the interfaces to the host. */
 export interface NodePlatform {

@@ -1,3 +1,4 @@
+import { Script } from 'node:vm';
 import { silentLogger } from '@smalti/core';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { defineService, mapOf } from '../src/index.ts';
@@ -32,6 +33,32 @@ describe('a handler that would end the process', () => {
       void testService(machine, { logger: { ...console, error } })[kind].leaveRejections();
     });
     expect(message).toContain('leaveRejections started threw TypeError: a late mistake');
+  });
+});
+
+it('a rejection that a handler has caught is not logged', async () => {
+  const error = vi.fn();
+  const commands = { caught: () => void Promise.reject(new Error('expected')).catch(() => {}) };
+  const machine = defineService({ name: 'example.com/fatal', state: {}, commands });
+  await testService(machine, { logger: { ...console, error } }).commands.caught();
+  await new Promise(setImmediate);
+  expect(error).not.toHaveBeenCalled();
+});
+
+it('the status warns after a termination', async () => {
+  const machine = defineService({ name: 'example.com/fatal', state: {}, commands: { ping() {} } });
+  await using cluster = await testCluster({ machine, nodes: 1, logger: silentLogger });
+  const { commands, group } = cluster.node('n1');
+  expect(group.status()).not.toHaveProperty('processWarning');
+  // A real termination would take a second.
+  using _ = vi.spyOn(Script.prototype, 'runInContext').mockImplementationOnce(({ work }) => {
+    work();
+    throw Object.assign(new Error('timed out'), { code: 'ERR_SCRIPT_EXECUTION_TIMEOUT' });
+  });
+  await commands.ping();
+  expect(group.status()).toMatchObject({
+    trouble: null,
+    processWarning: expect.stringMatching(/the command ping .* damaged other libraries/),
   });
 });
 

@@ -58,8 +58,13 @@ export function showStatuses(answers: readonly (readonly [string, NodeAnswer])[]
     table(head, rows) +
     showResources(bodies) +
     showBackupStatus(bodies) +
+    bodies.map(showProcessWarning).join('') +
     (best === undefined ? '' : memberWarnings(best))
   );
+}
+
+function showProcessWarning({ id, processWarning }: Body): string {
+  return processWarning == null ? '' : `${cell(id)}: ${cell(processWarning)}\n`;
 }
 
 /** Returns the status of the node that knows the cluster best. */

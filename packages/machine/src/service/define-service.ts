@@ -22,7 +22,7 @@ import type { CallerOptions, ServiceDeclaration, ServiceDefinition } from './typ
  * For the next 10 seconds, that caller's calls of the handler fail without a run, and its live queries wait. Calls without a caller count
  * as one caller's if their input is equal. [Slow calls](docs/reference/services.md#slow-calls) take turns, so that quick ones can pass.
  *
- * On Node.js, `process.exit()` throws in a command or a query. If a promise that a handler has created rejects, the node only logs that,
+ * On Node.js, `process.exit()` throws in a command or a query. If a handler leaves a rejected promise unhandled, the node only logs that,
  * for the first 50,000 promises of a call. Smalti cannot contain an exhausted heap, an `exit` that was imported by name, an exception in a
  * timer, or a loop after an `await`.
  *

@@ -25,6 +25,7 @@ export interface SliceOptions {
 
 /** A time slice with the limits of a service. It also collects the promises that commands and queries create. */
 export class ServiceSlice extends HandlerSlice<ServiceCall> {
+  readonly #watchdog: ServiceHost['watchdog'];
   readonly #kind: RunKind;
   readonly #usualHardLimitMs: number;
   /** The promises that the calls have created, by the name of their handler. */
@@ -37,7 +38,12 @@ export class ServiceSlice extends HandlerSlice<ServiceCall> {
     const budgetMs = (needsDisk ? WALL_BUDGET_AFTER_DISK : WALL_BUDGET) * maxMs;
     const usualHardLimitMs = budgetMs + WATCHDOG_GRACE * maxMs;
     const hardLimitMs = Math.max(usualHardLimitMs, minHardLimitMs);
-    super(host, { startWindowMs: START_WINDOW * maxMs, callMs: maxMs, budgetMs, hardLimitMs });
+    super(
+      host,
+      { startWindowMs: START_WINDOW * maxMs, callMs: maxMs, budgetMs, hardLimitMs },
+      ({ name }) => `the ${kind} ${name}`,
+    );
+    this.#watchdog = host.watchdog;
     this.#kind = kind;
     this.#usualHardLimitMs = usualHardLimitMs;
   }
@@ -71,7 +77,18 @@ export class ServiceSlice extends HandlerSlice<ServiceCall> {
         const message = `${failure.message}. Do asynchronous work in an action`;
         faults.report(name, { frames: '', ...failure, message });
       };
-      for (const promise of created) catchRejection(promise, report);
+      for (const promise of created) this.#catchRejection(promise, report);
+    }
+  }
+
+  #catchRejection(promise: Promise<unknown>, report: (thrown: unknown) => void): void {
+    try {
+      // A user's own watchdog cannot tell which rejections are handled. The `then` of a lazy subclass would start its work.
+      if (this.#watchdog?.catchRejection === undefined)
+        void Promise.prototype.then.call(promise, undefined, report);
+      else this.#watchdog.catchRejection(promise, report);
+    } catch {
+      // The constructor of a subclass may refuse the standard argument.
     }
   }
 
@@ -82,13 +99,4 @@ export class ServiceSlice extends HandlerSlice<ServiceCall> {
     if (created === undefined) this.#promises.set(name, [promise]);
     else created.push(promise);
   };
-}
-
-function catchRejection(promise: Promise<unknown>, report: (thrown: unknown) => void): void {
-  try {
-    // The `then` of a lazy subclass would start its work.
-    void Promise.prototype.then.call(promise, undefined, report);
-  } catch {
-    // The constructor of a subclass may refuse the standard argument.
-  }
 }

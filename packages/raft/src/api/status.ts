@@ -90,6 +90,8 @@ export interface GroupStatus {
   readonly machineVersion: MachineVersionStatus;
   /** The entry at which this node's state machine failed, and whether it can be skipped; null if it works. */
   readonly machineFailure: MachineFailureStatus | null;
+  /** Names the handlers that this process has terminated at their time limit, which may have damaged other libraries in it. Absent if there are none. Only a restart clears it. */
+  readonly processWarning?: string;
   /** The commands that all nodes skip at an operator's request, oldest first. */
   readonly skipped: readonly SkippedCommand[];
 }

@@ -1,5 +1,12 @@
 import { type Index, type MemberKey, ORIGIN, SmaltiError } from '@smalti/core';
-import { keyOf, memberId, memberIncarnation, membersOf, versionsOf } from '@smalti/core/internal';
+import {
+  describeTerminations,
+  keyOf,
+  memberId,
+  memberIncarnation,
+  membersOf,
+  versionsOf,
+} from '@smalti/core/internal';
 import { quarantinedError } from '../api/errors.ts';
 import type { MemoryUse } from '../api/memory.ts';
 import type { MachineFailureStatus } from '../api/skips.ts';
@@ -36,6 +43,7 @@ export function collectStatus(group: GroupComponents): GroupStatus {
   const versionBlockers = (replica?.versionBlockers() ?? []).map(memberId);
   const settingsBlockers = group.membership.settingsBlockers().map(memberId);
   const role = view !== null && isOver ? 'follower' : view?.role;
+  const processWarning = describeTerminations(platform.watchdog);
   const brief = collectBriefStatus(group);
   return {
     id: memberId(self),
@@ -69,6 +77,7 @@ export function collectStatus(group: GroupComponents): GroupStatus {
     ...(settingsBlockers.length === 0 ? {} : { settingsBlockedBy: settingsBlockers }),
     unsafe: group.nodeState.online ? group.membership.readiness.reason : null,
     trouble: describeTrouble(group, machineFailure),
+    ...(processWarning === null ? {} : { processWarning }),
     stall: brief.stall,
     doubt: view?.doubt ?? log.hardState.doubt,
     ageMs: group.ageMs(),

@@ -70,7 +70,7 @@ export class QueryLimiter {
   readonly #machine: AnyCheckedMachine;
   readonly #limitMs: number;
   readonly #isDefinedMachine: boolean;
-  readonly #watchdog: Watchdog | undefined;
+  readonly #mayTerminate: boolean;
   readonly #dueQueries = new Set<DueQuery>();
   readonly #loggedWarnings = new Set<string>();
   /** How long queries have run since the connections were last polled. */
@@ -90,8 +90,7 @@ export class QueryLimiter {
     this.#isDefinedMachine = inputCheckOf(inner.queries) !== undefined;
     this.#limitMs = givenMs ?? (this.#isDefinedMachine ? DEFAULT_QUERY_LIMIT_MS : 0);
     // Hand-written code, even a wrapper of a defined machine, may be terminated with half an index or an open transaction.
-    const mayTerminate = givenMs !== undefined || diagnosticsOf(inner) !== undefined;
-    this.#watchdog = mayTerminate ? deps.watchdog : undefined;
+    this.#mayTerminate = givenMs !== undefined || diagnosticsOf(inner) !== undefined;
   }
 
   add(due: DueQuery): void {
@@ -129,17 +128,18 @@ export class QueryLimiter {
 
   /** Runs the first queries. They are settled outside the watchdog, whose termination would leave a connection half updated. */
   #runRound(queries: readonly DueQuery[], ask: RunQuery): void {
-    const { clock, group } = this.#deps;
+    const { clock, group, logger, watchdog } = this.#deps;
     const at = readBriefStatus(group).applied;
     const attempts: Attempt[] = [];
     const slice = new HandlerSlice<DueQuery>(
-      { clock, watchdog: this.#watchdog, pagedReads: null },
+      { clock, logger, watchdog, pagedReads: null },
       {
         startWindowMs: ROUND_MS,
         callMs: this.#limitMs,
         budgetMs: Number.POSITIVE_INFINITY,
-        hardLimitMs: ROUND_MS + this.#limitMs + WATCHDOG_GRACE_MS,
+        hardLimitMs: this.#mayTerminate ? ROUND_MS + this.#limitMs + WATCHDOG_GRACE_MS : null,
       },
+      ({ query }) => (this.#isDefinedMachine ? `the query ${(query as DefinedCall).name}` : 'a query'),
     );
     const isFinished = slice.watch(() => {
       for (const due of queries) {

@@ -1,5 +1,12 @@
 import { SmaltiError, silentLogger } from '@smalti/core';
-import { DIAGNOSTICS, type GuardedQuery, INPUT_CHECK, type Watchdog } from '@smalti/core/internal';
+import {
+  BEFORE_READ,
+  DIAGNOSTICS,
+  describeTerminations,
+  type GuardedQuery,
+  INPUT_CHECK,
+  type Watchdog,
+} from '@smalti/core/internal';
 import { nodePlatform } from '@smalti/platform-node';
 import { expect, it, vi } from 'vitest';
 import { LimitedQueries } from '../../src/client/limited-queries.ts';
@@ -22,17 +29,21 @@ function createNode(machine: object) {
     checkReads: vi.fn(),
     results: { encode: (length: number) => buffer.fill(length) },
   };
+  const logger = { ...silentLogger, warn: vi.fn() };
+  let now = 0;
   function ask(query: unknown): number {
     const { name } = query as { name: string };
     while (name === 'spin');
+    if (name === 'slow') now += 60_000;
+    Reflect.get(query as object, BEFORE_READ)();
     return name.length;
   }
   const watchdog = vi.fn(vmWatchdog);
   const limiter = QueryLimiter.create({
     service: { machine, checkedMachine } as never,
     group: { query: async (query: GuardedQuery) => query.run(ask), status: () => ({ applied: AT }) } as never,
-    clock: { now: () => 0 },
-    logger: silentLogger,
+    clock: { now: () => now },
+    logger,
     watchdog,
   });
   function run(names: string[], index = AT.index) {
@@ -45,7 +56,7 @@ function createNode(machine: object) {
     limiter?.runDue();
     return Promise.all(outcomes);
   }
-  return { ...checkedMachine, limiter, watchdog, run };
+  return { ...checkedMachine, limiter, logger, watchdog, run };
 }
 
 it('hand-written code is not terminated by default', async () => {
@@ -64,6 +75,17 @@ it('a termination fails only the running query, and clears the cache of a paged 
     answer(2),
   ]);
   expect(views.clearCache).toHaveBeenCalledOnce();
+  expect(describeTerminations(watchdog)).toContain('terminated the query spin at');
+});
+
+it.each([DEFINED, WRAPPER])('an open inspector lifts the limit, with one warning', async (machine) => {
+  const { run, watchdog, logger } = createNode(machine);
+  Object.assign(watchdog, { isInspectorOpen: () => true });
+  expect(await run(['slow', 'slow'])).toEqual([answer(4), answer(4)]);
+  expect(watchdog.mock.calls.filter(([ms]) => Number.isFinite(ms))).toEqual([]);
+  expect(logger.warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('inspector'));
+  Object.assign(watchdog, { isInspectorOpen: () => false });
+  expect(await run(['slow'])).toMatchObject([{ error: { code: 'TIMEOUT' } }]);
 });
 
 it('no result of a round counts if the state turns out to be damaged', async () => {

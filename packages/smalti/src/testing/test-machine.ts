@@ -5,7 +5,7 @@ import { type AnyCheckedMachine, type AnyStateMachine, SmaltiError } from '@smal
 import type { Watchdog } from '@smalti/core/internal';
 import type { MachineOpener, MemberSettings } from '@smalti/node';
 import { openMachine } from '@smalti/node/internal';
-import { nodePlatform } from '@smalti/platform-node';
+import { vmWatchdog } from '@smalti/platform-node/internal';
 import type { VirtualTime } from './virtual-time.ts';
 
 type MachineSetting = MemberSettings['machine'];
@@ -15,10 +15,9 @@ const MIN_HANDLER_MS = 1_000;
 
 /** Returns a watchdog on real time, because virtual time stands still in a handler. A debugger gets none, so that breakpoints work. */
 export function testWatchdog(): Watchdog | undefined {
-  if (process.features.inspector && process.getBuiltinModule('node:inspector').url() !== undefined)
-    return undefined;
-  const { watchdog } = nodePlatform();
-  return watchdog && ((ms, ...rest) => watchdog(Math.max(ms, MIN_HANDLER_MS), ...rest));
+  if (vmWatchdog.isInspectorOpen()) return undefined;
+  const patient: Watchdog = (ms, ...rest) => vmWatchdog(Math.max(ms, MIN_HANDLER_MS), ...rest);
+  return Object.assign(patient, vmWatchdog);
 }
 
 /** Opens and closes the state machines of one test node. Both may use real I/O, so the simulation waits for them. */

@@ -182,7 +182,11 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/topic-link',
     'raft/member-topics',
   ],
-  'bounds the text of an error': ['raft/proposals:MAX_REASON_LENGTH', 'core/known-options:MAX_EDIT_RATIO'],
+  'bounds the text of an error': [
+    'raft/proposals:MAX_REASON_LENGTH',
+    'core/known-options:MAX_EDIT_RATIO',
+    'core/terminations',
+  ],
   'a guard against input that no member sends': [
     'core/bond-table',
     'core/link-session:MAX_FAILURES_BEFORE_AUTH',

@@ -19,11 +19,16 @@ export const ANY_SERVICE = 'a service from defineService';
  * Runs `work`, and terminates it after `ms`, in which case the result is false. A termination runs no `catch` and no `finally` block.
  * With `onPromise`, it also reports each promise that `work` creates, and makes `process.exit` throw during `work`.
  */
-export type Watchdog = (
-  ms: number,
-  work: () => void,
-  onPromise?: (promise: Promise<unknown>) => void,
-) => boolean;
+export interface Watchdog {
+  (ms: number, work: () => void, onPromise?: (promise: Promise<unknown>) => void): boolean;
+  /** Returns true if a debugger may stop the work. A watchdog with this method also accepts an infinite `ms`. */
+  isInspectorOpen?(): boolean;
+  /**
+   * Keeps the rejection of a reported promise from ending the process, and calls `onUnhandled` unless other code handles it.
+   * @throws if the promise is of a subclass that cannot be continued.
+   */
+  catchRejection?(promise: Promise<unknown>, onUnhandled: (thrown: unknown) => void): void;
+}
 
 /** These are the reasons with which Smalti itself rejects a call of a service. */
 export const ServiceReason = {

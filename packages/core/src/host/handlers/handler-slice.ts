@@ -1,8 +1,12 @@
+import { runDetached } from '../../building-blocks/async-scope.ts';
 import type { Clock } from '../../ports/clock.ts';
+import type { Logger } from '../../ports/logger.ts';
 import type { PagedReads, Watchdog } from '../checked-plugins/service-hooks.ts';
+import { recordTermination } from './terminations.ts';
 
 export interface SlicePorts {
   readonly clock: Pick<Clock, 'now'>;
+  readonly logger: Pick<Logger, 'warn'>;
   readonly watchdog: Watchdog | undefined;
   /** With these controls, reads of the disk do not count against {@link SliceLimits.callMs}. */
   readonly pagedReads: PagedReads | null;
@@ -16,9 +20,12 @@ export interface SliceLimits {
   readonly callMs: number;
   /** Any call is out of time after this time, even if the disk has used it. */
   readonly budgetMs: number;
-  /** The watchdog terminates the work after this time. */
-  readonly hardLimitMs: number;
+  /** The watchdog terminates the work after this time. Null if the work must not be terminated. */
+  readonly hardLimitMs: number | null;
 }
+
+/** The loggers that have received the warning about the inspector. */
+const warnedLoggers = new WeakSet<object>();
 
 /** Measures one time slice of the user's handlers, which share one use of the watchdog, and the call that is running in it. */
 export class HandlerSlice<Call> {
@@ -27,13 +34,20 @@ export class HandlerSlice<Call> {
   current: { readonly call: Call; readonly index: number } | null = null;
   readonly #ports: SlicePorts;
   readonly #limits: SliceLimits;
+  readonly #describe: (call: Call) => string;
+  /** A breakpoint must not fail a call, so no time limit applies while an inspector is open. */
+  readonly #isUnlimited: boolean;
   readonly #startedAt: number;
   #callStartedAt = 0;
   #readMsBeforeCall = 0;
 
-  constructor(ports: SlicePorts, limits: SliceLimits) {
+  /** @param describe returns the kind and the name of a call's handler, such as `the query list`. */
+  constructor(ports: SlicePorts, limits: SliceLimits, describe: (call: Call) => string) {
     this.#ports = ports;
     this.#limits = limits;
+    this.#describe = describe;
+    this.#isUnlimited = ports.watchdog?.isInspectorOpen?.() === true;
+    if (this.#isUnlimited) warnOfInspector(ports.logger);
     this.#startedAt = ports.clock.now();
   }
 
@@ -51,17 +65,19 @@ export class HandlerSlice<Call> {
     return this.#diskMs > 0 && !this.#exceedsCallLimit(this.#ports.clock.now());
   }
 
-  /** Returns false if the watchdog has terminated the work. */
-  watch(work: () => void, onPromise?: (promise: Promise<unknown>) => void): boolean {
+  /** Runs the work in the async context of no request. Returns false if the watchdog has terminated it. */
+  watch(work: () => void, onPromise?: Parameters<Watchdog>[2]): boolean {
     const { watchdog, pagedReads } = this.#ports;
+    const { hardLimitMs } = this.#limits;
     let isFinished = true;
     const watched = (): void => {
-      if (watchdog === undefined) work();
-      else isFinished = watchdog(this.#limits.hardLimitMs, work, onPromise);
+      if (watchdog === undefined || hardLimitMs === null) work();
+      else isFinished = watchdog(this.#isUnlimited ? Number.POSITIVE_INFINITY : hardLimitMs, work, onPromise);
     };
-    // Inside the watchdog, a termination would skip the cleanup of `speculate`.
-    if (pagedReads === null) watched();
-    else pagedReads.speculate(watched);
+    // Inside the watchdog, a termination would skip the cleanup of `speculate` and of the async scope.
+    runDetached(pagedReads === null ? watched : () => pagedReads.speculate(watched));
+    if (!isFinished && watchdog !== undefined && this.current !== null)
+      recordTermination(watchdog, this.#describe(this.current.call));
     return isFinished;
   }
 
@@ -79,6 +95,7 @@ export class HandlerSlice<Call> {
 
   /** Updates and returns {@link hasOverrun}. */
   checkOverrun(now = this.#ports.clock.now()): boolean {
+    if (this.#isUnlimited) return false;
     this.hasOverrun ||= now - this.#startedAt > this.#limits.budgetMs || this.#exceedsCallLimit(now);
     return this.hasOverrun;
   }
@@ -89,5 +106,17 @@ export class HandlerSlice<Call> {
 
   #exceedsCallLimit(now: number): boolean {
     return now - this.#callStartedAt - this.#diskMs > this.#limits.callMs;
+  }
+}
+
+function warnOfInspector(logger: SlicePorts['logger']): void {
+  if (warnedLoggers.has(logger)) return;
+  warnedLoggers.add(logger);
+  try {
+    logger.warn(
+      'handlers have no time limit while the inspector is open, so an endless loop blocks this node: do not use --inspect in production',
+    );
+  } catch {
+    // The exception of a logger must not fail the calls.
   }
 }

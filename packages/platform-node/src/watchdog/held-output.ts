@@ -1,0 +1,126 @@
+/** Further writes are joined, because the system calls of an endless loop's lines would block the process for seconds. */
+const MAX_SEPARATE_WRITES = 1000;
+/** Output is dropped once this much is held. */
+const MAX_HELD_BYTES = 16 * 1024 * 1024;
+/** Each write also counts with this size, which bounds their number. */
+const WRITE_OVERHEAD_BYTES = 128;
+const DROP_NOTICE = '\nsmalti: a handler printed too much at once, so the rest of its output was dropped\n';
+
+type Callback = (error?: Error | null) => void;
+
+/** The members of a `Writable` that are used here. */
+export interface OutputStream {
+  write(chunk: string | Uint8Array, done?: Callback): boolean;
+  listeners(event: 'error'): readonly unknown[];
+  removeListener(event: 'error', listener: () => void): unknown;
+}
+
+interface Target {
+  readonly stream: OutputStream;
+  readonly write: OutputStream['write'];
+  readonly isOwnWrite: boolean;
+  readonly replacement: unknown;
+  readonly errorListeners: readonly unknown[];
+}
+
+interface HeldWrite {
+  readonly target: Target;
+  readonly chunk: string | Uint8Array;
+  readonly done: Callback | undefined;
+}
+
+/** Holds the writes to stdout and stderr back while the watchdog runs. A stream whose write is terminated waits for that write for ever. */
+export class HeldOutput {
+  readonly #targets: readonly Target[];
+  readonly #writes: HeldWrite[] = [];
+  #heldBytes = 0;
+  #hasDropped = false;
+  #isReleased = false;
+
+  constructor(streams: readonly OutputStream[]) {
+    this.#targets = streams.map((stream) => this.#intercept(stream));
+    // An action may print its last words, and call `process.exit`.
+    process.on('exit', this.release);
+  }
+
+  /** The console listens for errors during each write, and a termination skips its cleanup. */
+  removeNewErrorListeners(): void {
+    for (const { stream, errorListeners } of this.#targets)
+      for (const listener of stream.listeners('error'))
+        if (!errorListeners.includes(listener)) stream.removeListener('error', listener as () => void);
+  }
+
+  /** Restores the streams, and writes the held output. It never throws. */
+  readonly release = (): void => {
+    this.#isReleased = true;
+    process.off('exit', this.release);
+    for (const { stream, write, isOwnWrite, replacement } of this.#targets) {
+      // A library that the handler has loaded may have wrapped the replacement, which now passes all writes on.
+      if (stream.write !== replacement) continue;
+      if (isOwnWrite) Reflect.set(stream, 'write', write);
+      else Reflect.deleteProperty(stream, 'write');
+    }
+    const rest = this.#writes.splice(MAX_SEPARATE_WRITES);
+    for (const write of this.#writes.splice(0)) send(write);
+    for (const target of this.#targets) {
+      const own = rest.filter((write) => write.target === target);
+      if (own.length > 0) send(join(target, own));
+    }
+  };
+
+  #intercept(stream: OutputStream): Target {
+    const { write } = stream;
+    const replacement = (...args: unknown[]): boolean => {
+      const [chunk, encoding] = args;
+      // The stream throws for an invalid chunk before it changes its state.
+      if (this.#isReleased || !(typeof chunk === 'string' || ArrayBuffer.isView(chunk)))
+        return Reflect.apply(write, stream, args);
+      const done = args.find((each) => typeof each === 'function') as Callback | undefined;
+      if (!this.#hasDropped) this.#hold({ target, chunk: copyChunk(chunk, encoding), done });
+      return true;
+    };
+    const isOwnWrite = Object.hasOwn(stream, 'write');
+    const target: Target = {
+      stream,
+      write,
+      isOwnWrite,
+      replacement,
+      errorListeners: stream.listeners('error'),
+    };
+    Reflect.set(stream, 'write', replacement);
+    return target;
+  }
+
+  #hold(write: HeldWrite): void {
+    this.#hasDropped = this.#heldBytes >= MAX_HELD_BYTES;
+    this.#heldBytes += write.chunk.length + WRITE_OVERHEAD_BYTES;
+    this.#writes.push(this.#hasDropped ? { ...write, chunk: DROP_NOTICE } : write);
+  }
+}
+
+/** Copies bytes, because a write to a file is synchronous, so its caller may reuse them at once. */
+function copyChunk(chunk: string | ArrayBufferView, encoding: unknown): string | Uint8Array {
+  if (typeof chunk !== 'string')
+    return Buffer.from(new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.byteLength));
+  return typeof encoding === 'string' ? Buffer.from(chunk, encoding as BufferEncoding) : chunk;
+}
+
+function join(target: Target, writes: readonly HeldWrite[]): HeldWrite {
+  const chunks = writes.map(({ chunk }) => chunk);
+  const isText = chunks.every((chunk) => typeof chunk === 'string');
+  return {
+    target,
+    chunk: isText ? chunks.join('') : Buffer.concat(chunks.map((chunk) => Buffer.from(chunk))),
+    done(error) {
+      for (const { done } of writes) done?.(error);
+    },
+  };
+}
+
+function send({ target: { stream, write }, chunk, done }: HeldWrite): void {
+  try {
+    write.call(stream, chunk, done);
+  } catch {
+    // The console ignores a failed write too, and the handler that could catch this error has ended.
+  }
+}

@@ -1,0 +1,135 @@
+import { clearTimeout, setTimeout } from 'node:timers';
+import v8 from 'node:v8';
+
+/** The hooks slow every promise of the process down, so they wait no longer than this for the last promises of a handler. */
+const MAX_WAIT_MS = 10_000;
+/** Tracking costs about 10 µs for each promise. Every rejection of a further promise counts as unhandled. */
+const MAX_TRACKED_PER_RUN = 10_000;
+
+export type OnPromise = (promise: Promise<unknown>) => void;
+
+interface Tracked {
+  /** The promise that this one continues, if that is tracked. */
+  readonly parent: Tracked | undefined;
+  /** Counts the uses of `then`, `catch`, `finally` and `await`. Each handles a rejection, or passes it on to another promise. */
+  continuations: number;
+  isSettled: boolean;
+}
+
+/** Finds the promises of handlers whose rejections no code handles. A listener for `unhandledRejection` would hide the application's own. */
+export class PromiseTracker {
+  readonly #tracked = new WeakMap<Promise<unknown>, Tracked>();
+  /** Maps each continuation that was created after its handler's run to its parent. */
+  readonly #lateParents = new WeakMap<Promise<unknown>, Tracked>();
+  /** Counts the promises that may still get a continuation, as after an `await`. */
+  #waiting: { count: number; readonly timer: ReturnType<typeof setTimeout> } | null = null;
+  #stopLateHooks: (() => void) | null = null;
+  #isCatching = false;
+
+  /** Must enclose each use of the watchdog. Reports and tracks each new promise, until the returned function is called. */
+  beginRun(onPromise: OnPromise | undefined): () => void {
+    let count = 0;
+    const init = (promise: Promise<unknown>, parent: Promise<unknown> | undefined): void => {
+      onPromise?.(promise);
+      if (++count > MAX_TRACKED_PER_RUN) return;
+      this.#tracked.set(promise, {
+        parent: this.#countContinuation(parent),
+        continuations: 0,
+        isSettled: false,
+      });
+    };
+    // V8 crashes if it terminates the `settled` hook of a rejection.
+    this.#setLateHooks(false);
+    const stopHook = onPromise && startHooks({ init });
+    return () => {
+      stopHook?.();
+      if (count > 0) this.#waiting?.timer.refresh();
+      this.#setLateHooks(this.#waiting !== null);
+    };
+  }
+
+  /** Implements `Watchdog.catchRejection`. */
+  catchRejection(promise: Promise<unknown>, onUnhandled: (thrown: unknown) => void): void {
+    const tracked = this.#tracked.get(promise);
+    if (tracked === undefined) return void Promise.prototype.then.call(promise, undefined, onUnhandled);
+    const settle = (): void => {
+      tracked.isSettled = true;
+      discountAwaitedValue(tracked.parent);
+    };
+    const onFulfilled = (): void => {
+      settle();
+      endWait();
+    };
+    const onRejected = (thrown: unknown): void => {
+      settle();
+      // Node.js, too, takes a rejection for unhandled once all microtasks have run.
+      process.nextTick(() => {
+        endWait();
+        if (tracked.continuations === 0) onUnhandled(thrown);
+      });
+    };
+    this.#isCatching = true;
+    try {
+      // The `then` of a lazy subclass would start its work.
+      void Promise.prototype.then.call(promise, onFulfilled, onRejected);
+    } finally {
+      this.#isCatching = false;
+    }
+    const endWait = this.#beginWait();
+  }
+
+  #countContinuation(parent: Promise<unknown> | undefined): Tracked | undefined {
+    const tracked = parent === undefined || this.#isCatching ? undefined : this.#tracked.get(parent);
+    if (tracked !== undefined) tracked.continuations += 1;
+    return tracked;
+  }
+
+  #beginWait(): () => void {
+    this.#waiting ??= { count: 0, timer: setTimeout(() => this.#stopWaiting(), MAX_WAIT_MS).unref() };
+    const waiting = this.#waiting;
+    waiting.count += 1;
+    this.#setLateHooks(true);
+    return () => {
+      if (--waiting.count === 0 && waiting === this.#waiting) this.#stopWaiting();
+    };
+  }
+
+  #stopWaiting(): void {
+    clearTimeout(this.#waiting?.timer);
+    this.#waiting = null;
+    this.#setLateHooks(false);
+  }
+
+  #setLateHooks(isOn: boolean): void {
+    if (!isOn) {
+      this.#stopLateHooks?.();
+      this.#stopLateHooks = null;
+      return;
+    }
+    this.#stopLateHooks ??= startHooks({
+      init: (promise, parent) => {
+        const tracked = this.#countContinuation(parent);
+        if (tracked !== undefined) this.#lateParents.set(promise, tracked);
+      },
+      settled: (promise) => {
+        discountAwaitedValue(this.#lateParents.get(promise));
+        this.#lateParents.delete(promise);
+      },
+    });
+  }
+}
+
+/** V8 wraps an awaited value in a child of the async function's promise. Unlike a continuation, that child settles before its parent. */
+function discountAwaitedValue(parentOfSettled: Tracked | undefined): void {
+  if (parentOfSettled?.isSettled === false) parentOfSettled.continuations -= 1;
+}
+
+/** Returns the function that stops the hooks. */
+function startHooks(hooks: v8.HookCallbacks): () => void {
+  try {
+    return v8.promiseHooks.createHook(hooks) as () => void;
+  } catch {
+    // Other runtimes may lack promise hooks.
+    return () => {};
+  }
+}

@@ -1,0 +1,114 @@
+import { Console } from 'node:console';
+import { Writable } from 'node:stream';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { HeldOutput } from '../src/watchdog/held-output.ts';
+import { vmWatchdog } from '../src/watchdog/watchdog.ts';
+
+const nextTurn = () => new Promise(setImmediate);
+
+describe('a rejected promise', () => {
+  const error = new Error('failed');
+  const fail = () => Promise.reject(error);
+  const ignore = (): void => {};
+  async function failAfter(awaited: unknown): Promise<never> {
+    await awaited;
+    throw error;
+  }
+
+  async function findUnhandled(work: () => unknown): Promise<unknown[]> {
+    const created: Promise<unknown>[] = [];
+    const unhandled: unknown[] = [];
+    vmWatchdog(60_000, work, (promise) => created.push(promise));
+    for (const promise of created) vmWatchdog.catchRejection(promise, (thrown) => unhandled.push(thrown));
+    for (let turn = 0; turn < 3; turn++) await nextTurn();
+    return unhandled;
+  }
+
+  describe.each<[string, () => Promise<unknown>]>([
+    ['by itself', fail],
+    ['in a chain', () => fail().then(ignore).finally(ignore)],
+    ['in Promise.all', () => Promise.all([fail(), fail()])],
+    ['in Promise.race', () => Promise.race([fail(), fail()])],
+    ['that a function awaits', () => failAfter(fail())],
+    ['that a function returns', async () => fail()],
+    ['after an awaited value', () => failAfter(1)],
+    // biome-ignore lint/suspicious/noThenProperty: V8 treats a thenable differently from a promise.
+    ['after an awaited thenable', () => failAfter({ then: setImmediate })],
+    [
+      'that is awaited in a later turn',
+      async () => {
+        const late = failAfter(nextTurn().then(nextTurn));
+        await nextTurn();
+        await 1;
+        await late;
+      },
+    ],
+  ])('%s', (_, start) => {
+    it('is reported once', async () => expect(await findUnhandled(start)).toEqual([error]));
+
+    it('is not reported if it is caught', async () => {
+      expect(await findUnhandled(() => start().catch(ignore))).toEqual([]);
+      expect(await findUnhandled(() => Promise.allSettled([start()]))).toEqual([]);
+    });
+  });
+});
+
+describe('the output of a handler', () => {
+  function createStream(written: string[]): Writable {
+    return new Writable({
+      write(chunk, _, done) {
+        written.push(String(chunk));
+        done();
+      },
+    });
+  }
+
+  it.each(['stdout', 'stderr'] as const)('reaches %s only outside the watchdog', (name) => {
+    const write = vi.spyOn(process[name], 'write').mockReturnValue(true);
+    onTestFinished(() => write.mockRestore());
+    vmWatchdog(60_000, () => {
+      process[name].write('a');
+      expect(write).not.toHaveBeenCalled();
+    });
+    expect(write).toHaveBeenCalledExactlyOnceWith('a', undefined);
+    expect(process[name].write).toBe(write);
+  });
+
+  it('keeps its order, its bytes and its callbacks', async () => {
+    const written: string[] = [];
+    const [out, err] = [createStream(written), createStream(written)];
+    const held = new HeldOutput([out, err]);
+    const bytes = Buffer.from('b');
+    new Console(out).log('a');
+    err.write(bytes);
+    bytes.fill(0);
+    const done = new Promise((resolve) => out.write('63', 'hex', resolve));
+    held.release();
+    await done;
+    expect(written).toEqual(['a\n', 'b', 'c']);
+    expect(Object.hasOwn(out, 'write')).toBe(false);
+  });
+
+  it('is joined and bounded in an endless loop', () => {
+    const written: string[] = [];
+    const out = createStream(written);
+    const held = new HeldOutput([out]);
+    const line = 'x'.repeat(8192 - 128);
+    for (let i = 0; i < 3000; i++) out.write(line);
+    held.release();
+    expect(written).toHaveLength(1001);
+    expect(written[1000]?.slice(1048 * line.length)).toMatch(/^\nsmalti: .* dropped\n$/);
+  });
+
+  it('passes through the wrapper of a library that the handler has loaded', () => {
+    const written: string[] = [];
+    const out = createStream(written);
+    const held = new HeldOutput([out]);
+    const write = out.write.bind(out);
+    out.write = (text: string) => write(`> ${text}`);
+    out.write('a');
+    held.release();
+    out.write('b');
+    expect(written).toEqual(['> a', '> b']);
+  });
+});
