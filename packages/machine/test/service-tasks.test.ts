@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { RejectCommand } from '@smalti/core';
 import type { ServiceHost } from '@smalti/core/internal';
 import { describe, expect, it } from 'vitest';
@@ -101,6 +102,22 @@ describe('the built-in calls', () => {
         "@due|gmail|a=01",
       ]
     `);
+  });
+
+  it('count the claims without a result in the index, behind the elements that release 0.6.0 reads', () => {
+    const leader = new Leader();
+    const task = leader.plan('a', 0, 'mail');
+    const indexed = () => {
+      const [, value] =
+        (decodeCommand(leader.log.at(-1) as Uint8Array) as LoggedWrites).keys.findLast(([key]) =>
+          key.startsWith('@due'),
+        ) ?? [];
+      return Buffer.from(value ?? '', 'latin1').toString('hex');
+    };
+    leader.send('@claim', task, 0);
+    expect(indexed()).toBe('0c030905312e302e3704010401');
+    leader.send('@done', { ...task, attempts: 1 }, failure, 0);
+    expect(indexed()).toBe('0c020905312e302e370401');
   });
 
   it('and the actions are closed to clients and to HTTP, even through a node with other code', () => {
@@ -209,8 +226,83 @@ describe('the task runner', () => {
     expect(timers.size).toBe(0);
   });
 
+  it.each([
+    ['lost lost', 1],
+    ['failed lost lost', 1],
+    ['failed failed failed lost', 1],
+    ['lost', 3],
+    ['failed lost', 3],
+    ['failed failed', 3],
+    ['lost lost failed', 3],
+  ])(
+    'after the attempts "%s", runs %i of three actions at a time, beside new ones',
+    async (history, count) => {
+      const ends: (() => void)[] = [];
+      const action = { run: () => new Promise<void>((end) => ends.push(end)), maxAttempts: 5 };
+      const before = new Leader();
+      for (const [key, name] of ['mail', 'mail', 'hang'].entries()) {
+        const task = before.plan(`${key}`, 0, name);
+        for (const [attempts, outcome] of history.split(' ').entries()) {
+          before.send('@claim', { ...task, attempts }, 0);
+          if (outcome === 'failed') before.send('@done', { ...task, attempts: attempts + 1 }, failure, 0);
+        }
+      }
+      before.plan('new', 0, 'mail');
+      const leader = new Leader(
+        {},
+        defineService({ ...base, commands: {}, actions: { mail: action, hang: action } }),
+      );
+      leader.apply(before.log);
+      await leader.lead();
+      expect(ends).toHaveLength(count + 1);
+      while (ends.length > 0) {
+        for (const end of ends.splice(0)) end();
+        await new Promise(setImmediate);
+        expect(ends.length).toBeLessThanOrEqual(1);
+      }
+      expect(leader.tasks).toEqual([]);
+    },
+  );
+
+  it('gives 5 s to only the first of 100 endless actions, and still to the start of another action', async () => {
+    const limits = { spin: [] as number[], mail: [] as number[] };
+    let started: keyof typeof limits | null = null;
+    const watchdog = (ms: number, work: () => void): boolean => {
+      work();
+      const name = started;
+      started = null;
+      if (name !== null) limits[name].push(ms);
+      return name !== 'spin';
+    };
+    const start = (name: keyof typeof limits) => (): void => {
+      started = name;
+    };
+    const before = new Leader();
+    for (let key = 0; key <= 100; key++) before.plan(`${key}`, 0, key < 100 ? 'spin' : 'mail');
+    const actions = { spin: start('spin'), mail: start('mail') };
+    const leader = new Leader({ watchdog }, defineService({ ...base, commands: {}, actions }));
+    leader.apply(before.log);
+    await leader.lead();
+    expect(limits).toEqual({ spin: [5000, ...Array(99).fill(325)], mail: [5000] });
+  });
+
+  it('starts each action in a fresh async context', async () => {
+    const request = new AsyncLocalStorage<string>();
+    const seen: unknown[] = [];
+    const mail = (): void => {
+      seen.push(request.getStore());
+      request.enterWith('action');
+    };
+    const before = new Leader();
+    for (const key of ['a', 'b']) before.plan(key, 0, 'mail');
+    const leader = new Leader({}, defineService({ ...base, commands: {}, actions: { mail } }));
+    leader.apply(before.log);
+    await request.run('request', () => leader.lead());
+    expect(seen).toEqual([undefined, undefined]);
+  });
+
   it('ends an endless action and an endless command, and defers the next such command', async () => {
-    const leader = new Leader({ watchdog: terminatingWatchdog, maxMs: 150 });
+    const leader = new Leader({ watchdog: (_, work) => terminatingWatchdog(200, work), maxMs: 150 });
     for (const [key, name] of ['spin', 'loop', 'loop'].entries()) leader.plan(`${key}`, 0, name);
     await leader.lead();
     expect(leader.tasks).toMatchObject([

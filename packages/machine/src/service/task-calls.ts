@@ -65,7 +65,7 @@ export function updateTask(tasks: Tasks, call: TaskCall, time: number): boolean 
   switch (call[0]) {
     case '@claim':
       if (time < task.nextAt) return false;
-      tasks.set({ ...task, attempts: attempts + 1, nextAt: /* mark: claim-lease */ after(call[2]) });
+      tasks.claim(task, /* mark: claim-lease */ after(call[2]));
       return true;
     case '@defer':
       tasks.set({ ...task, attempts: Math.max(0, attempts - 1), nextAt: after(DEFERRAL_MS) });

@@ -1,5 +1,5 @@
 import { onAbort, RejectCommand, SmaltiError, type Timer } from '@smalti/core';
-import { type Leadership, ServiceReason } from '@smalti/core/internal';
+import { type Leadership, runDetached, ServiceReason, wasTerminated } from '@smalti/core/internal';
 import type { Action, HandlerTable } from '../handler-table.ts';
 import { inputCodec } from '../value-codec.ts';
 import { serviceCall } from './codecs.ts';
@@ -14,6 +14,10 @@ const MAX_BATCH_WAIT_MS = 1000;
 const MAX_RUNS_PER_ACTION = 16;
 /** A command fails once this many leaders have stopped during its claim. */
 const COMMAND_LIMITS = { maxAttempts: 5, timeoutMs: 0 };
+/** An action runs apart from other suspects once this many of its attempts in a row were lost with their leaders. */
+const MAX_LOST_ATTEMPTS = 2;
+/** The synchronous start of an action may load a large library, which a termination would leave half loaded for good. */
+const ACTION_START_MS = 5000;
 const LEASE_MARGIN_MS = 5000;
 const MIN_BACKOFF_MS = 1000;
 const MAX_BACKOFF_MS = 300_000;
@@ -32,6 +36,8 @@ export class TaskRunner {
   readonly #openTasks: () => Tasks;
   /** The names of the actions in flight, by the ids of their tasks. */
   readonly #running = new Map<string, string>();
+  /** The id of the suspect action that is in flight. */
+  #suspectId: string | null = null;
   #isFiring = false;
   readonly #firingNames = new Set<string>();
   /** The previous leader may have fired the first batch, and one of its commands may have ended that process. */
@@ -85,6 +91,7 @@ export class TaskRunner {
   #startDueTasks(now: number): void {
     let nextAt = Number.POSITIVE_INFINITY;
     let isChainHeld = false;
+    const suspects: PendingTask[] = [];
     const readDue = (name: string, limit: number, since = 1): PendingTask[] =>
       this.#read((tasks) => {
         const due: PendingTask[] = [];
@@ -94,7 +101,8 @@ export class TaskRunner {
           if (at > now) nextAt = Math.min(nextAt, at);
           if (at > now || due.length === limit) break;
           if (this.#running.has(task.id)) continue;
-          if (this.#admitToChain(task)) due.push(task);
+          if (this.#isSuspectAction(task)) suspects.push(task);
+          else if (this.#admitToChain(task)) due.push(task);
           else isChainHeld = true;
         }
         return due;
@@ -106,19 +114,42 @@ export class TaskRunner {
       if (due.length === 0) this.#isFirstBatch = false;
       else this.#track(() => this.#fireBatch(due.sort((a, b) => a.nextAt - b.nextAt).slice(0, MAX_FIRINGS)));
     }
-    for (const [name, action] of this.#table.actions) {
-      const running = [...this.#running.values()].filter((each) => each === name).length;
-      for (const task of readDue(name, MAX_RUNS_PER_ACTION - running)) {
-        this.#running.set(task.id, name);
-        this.#track(() => this.#attempt(task, action).finally(() => this.#running.delete(task.id)));
-      }
+    const dueActions = [...this.#table.actions.keys()].flatMap((name) => readDue(name, this.#freeRuns(name)));
+    const [suspect] = suspects.sort((a, b) => a.nextAt - b.nextAt);
+    if (suspect !== undefined && this.#suspectId === null) {
+      this.#suspectId = suspect.id;
+      this.#startAction(suspect);
     }
+    for (const task of dueActions) if (this.#freeRuns(task.name) > 0) this.#startAction(task);
     if (isChainHeld) nextAt = Math.min(nextAt, now + MAX_SLEEP_MS);
     if (Number.isFinite(nextAt)) this.#pollAfter(Math.min(Math.ceil(nextAt - now), MAX_SLEEP_MS));
     const isBusy = this.#isFiring || this.#firingNames.size > 0 || this.#running.size > 0;
     if (!isBusy && !isChainHeld) this.#chain = null;
     this.nextAt = isBusy ? 0 : nextAt;
     if (!isBusy) this.#leadership.onIdle?.(nextAt);
+  }
+
+  /**
+   * Returns true for an action that may have ended its leaders. Suspects run one at a time, so that a fatal one uses up only its own
+   * attempts. Before a task's last attempt, one loss is enough.
+   */
+  #isSuspectAction({ name, attempts, openClaims }: PendingTask): boolean {
+    const attemptsLeft = (this.#table.actions.get(name)?.maxAttempts ?? 0) - attempts;
+    return attemptsLeft > 0 && openClaims >= (attemptsLeft === 1 ? 1 : MAX_LOST_ATTEMPTS);
+  }
+
+  /** Returns how many more tasks of this action may start. */
+  #freeRuns(name: string): number {
+    return MAX_RUNS_PER_ACTION - [...this.#running.values()].filter((each) => each === name).length;
+  }
+
+  #startAction(task: TaskRef): void {
+    const end = (): void => {
+      this.#running.delete(task.id);
+      if (this.#suspectId === task.id) this.#suspectId = null;
+    };
+    this.#running.set(task.id, task.name);
+    this.#track(() => this.#attempt(task, this.#table.actions.get(task.name) as Action).finally(end));
   }
 
   /**
@@ -252,7 +283,7 @@ export class TaskRunner {
     { id, name, input, attempts: attempt }: Task,
     { run, timeoutMs }: Action,
   ): Promise<Failure | null> {
-    const { clock, maxMs } = this.#runs.host;
+    const { clock, maxMs, watchdog } = this.#runs.host;
     const controller = new AbortController();
     const { signal } = controller;
     let timer: Timer;
@@ -267,7 +298,7 @@ export class TaskRunner {
         timeOut(`${timeoutMs} ms: raise its timeoutMs if it needs longer`),
       );
       unlisten = onAbort([this.#leadership.signal], () => {
-        controller.abort();
+        runDetached(() => controller.abort());
         reject(signal.reason);
       });
       const start = async (): Promise<void> => {
@@ -279,8 +310,9 @@ export class TaskRunner {
         }
       };
       const call = serviceCall(name, inputCodec.encode([id, attempt]), 0, '');
-      if ('reason' in this.#runs.runOnce('action', call, start))
-        timeOut(`running for ${maxMs} ms without an await: look for an endless loop`);
+      const limitMs = Math.max(maxMs, wasTerminated(watchdog, `the action ${name}`) ? 0 : ACTION_START_MS);
+      if ('reason' in this.#runs.runOnce('action', call, start, limitMs))
+        timeOut(`running for ${limitMs} ms without an await: look for an endless loop`);
     }).finally(() => {
       timer.cancel();
       unlisten();

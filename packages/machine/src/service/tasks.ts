@@ -1,4 +1,4 @@
-// The keys and values of these two hidden maps are stored in logs and checkpoints, so their layout must never change.
+// The keys and values of these two hidden maps are stored in logs and checkpoints, so released nodes must be able to read them.
 import type { ServiceStats } from '@smalti/core/internal';
 import { encodeText } from '../binary-string.ts';
 import { type HandlerScope, MapWriter, PREFIX_END } from '../machine-map.ts';
@@ -21,7 +21,14 @@ export interface Task extends Omit<ScheduledTask, 'input' | 'state'> {
 
 /** Identifies a pending task between two claims. */
 export type TaskRef = Pick<Task, 'key' | 'id' | 'name' | 'attempts'>;
-export type PendingTask = TaskRef & { readonly nextAt: number };
+export interface PendingTask extends TaskRef {
+  readonly nextAt: number;
+  /** Counts the latest attempts that have no result. Once the task is due again, they were lost with their leaders. */
+  readonly openClaims: number;
+}
+
+/** The index has this value for a pending task. Release 0.6.0 ignores the third element, and does not write it. */
+type DueValue = [id: string, attempts: number, openClaims?: number];
 
 type Row = [
   id: string,
@@ -53,17 +60,24 @@ export class Tasks {
   }
 
   /** Returns undefined if the task has ended, or was replaced or claimed since the reference was read. */
-  find({ key, id, attempts }: TaskRef): (Task & PendingTask) | undefined {
+  find({ key, id, attempts }: TaskRef): (Task & { readonly nextAt: number }) | undefined {
     const task = this.get(key);
     if (task === undefined || task.nextAt === null) return undefined;
     return task.id === id && task.attempts === attempts ? { ...task, nextAt: task.nextAt } : undefined;
   }
 
-  set(task: Task): void {
+  /** Counts an attempt of a pending task, which is due again when its lease ends. */
+  claim(task: Task, leaseEnd: number | null): void {
+    const [, , openClaims = 0] = this.#index.get(indexKeys(task)[0] as string) as DueValue;
+    this.set({ ...task, attempts: task.attempts + 1, nextAt: leaseEnd }, openClaims + 1);
+  }
+
+  set(task: Task, openClaims = 0): void {
     const { key, id, name, input, dueAt, nextAt, attempts, error } = task;
     this.delete(key);
     this.#rows.set(key, [id, name, input, dueAt, nextAt, attempts, error] satisfies Row);
-    for (const each of indexKeys(task)) this.#index.set(each, nextAt === null ? null : [id, attempts]);
+    const due: DueValue = openClaims === 0 ? [id, attempts] : [id, attempts, openClaims];
+    for (const each of indexKeys(task)) this.#index.set(each, nextAt === null ? null : due);
   }
 
   delete(key: string): boolean {
@@ -78,9 +92,9 @@ export class Tasks {
     const prefix = `p${name}\0`;
     const keyStart = prefix.length + TIME_DIGITS;
     for (const [indexKey, value] of this.#index.scan({ prefix })) {
-      const [id, attempts] = value as [string, number];
+      const [id, attempts, openClaims = 0] = value as DueValue;
       const nextAt = Number.parseInt(indexKey.slice(prefix.length, keyStart), 16);
-      yield { key: indexKey.slice(keyStart), id, name, attempts, nextAt };
+      yield { key: indexKey.slice(keyStart), id, name, attempts, nextAt, openClaims };
     }
   }
 

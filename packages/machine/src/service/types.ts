@@ -202,8 +202,8 @@ export interface ServiceDeclaration<State, Commands, Queries, CommandSchemas, Qu
   readonly queries?: Queries & ServiceQueries<State, QuerySchemas> & Checked<Queries>;
   /**
    * Asynchronous functions with outside effects, which only `schedule` can start. The leader runs a task at least once, and 16 tasks of
-   * each action at a time. After a failure it backs off for a second, doubling up to five minutes. The time limit of handlers ends code
-   * before the first `await`, but nothing can end a loop after that.
+   * each action at a time. After a failure it backs off for a second, doubling up to five minutes. Code before the first `await` has a
+   * [time limit](docs/reference/services.md#limits), but nothing can end a loop after that.
    *
    * An action with options is `{ run, maxAttempts, timeoutMs }`. No command may share the name of an action.
    */
