@@ -35,8 +35,8 @@ interface Plan {
   bytesLeft: number;
   /** False if the calls run in arrival order, because none has to wait. */
   readonly isContended: boolean;
-  /** The position of the first costly call among the drafts, or null if the round has been offered none. */
-  costlyAt: number | null;
+  /** True if the round has been offered costly calls. */
+  hasCostly: boolean;
   /** The positions of the calls that are rejected without a run. */
   readonly shed: Set<number>;
   /** The time until a call that could not be parked may run. */
@@ -45,7 +45,8 @@ interface Plan {
 
 /**
  * Orders the calls in the rounds of a service. A costly call parks its client session until the service gives it a turn. A round takes the
- * parked envelopes that need no turn, then the new ones, and then the costly calls whose turn has come.
+ * parked envelopes that need no turn, and then the new ones. Such rounds alternate with rounds of costly calls, so that no quick call
+ * waits for a costly one of its own round.
  *
  * While every call fits into its round, the order makes no difference, and nothing is parked or even decoded here.
  */
@@ -57,7 +58,7 @@ export class WaitingCalls {
   #plan: Plan = createPlan({ entries: 0, bytes: 0 }, false);
   /** True if the last round has left some of its calls. */
   #wasCut = false;
-  /** True if a round has ended before its costly calls. They then get a round of their own. */
+  /** True if costly calls have yielded to a round of quick ones. */
   #owesCostlyRound = false;
 
   constructor(deps: WaitingDeps, turns: CommandTurns) {
@@ -85,11 +86,11 @@ export class WaitingCalls {
 
   /** Implements `Round.add`. */
   add(drafts: EntryDraft[], payload: Uint8Array, hasBarriers: boolean): boolean {
-    const envelope = /* mark: round-is-contended */ this.#plan.isContended ? decodeEnvelope(payload) : null;
+    const envelope = this.#plan.isContended ? decodeEnvelope(payload) : null;
     if (envelope !== null && envelope.type !== 'plain') {
       const isParked = /* mark: call-follows-parked */ this.#parked.first(envelope.session) !== undefined;
       const waitMs = isParked ? Number.POSITIVE_INFINITY : this.#waitMsOf(envelope);
-      if (waitMs !== null && hasBarriers && !this.#isFull) {
+      if (waitMs !== null && /* mark: call-may-park */ hasBarriers && !this.#isFull) {
         if (envelope.type === 'fill') this.#sessions.get(envelope.session)?.fills.add(envelope.sequence);
         this.#parked.park(drafts, envelope.session, payload);
         return true;
@@ -103,12 +104,15 @@ export class WaitingCalls {
     return true;
   }
 
-  /** Adds the costly calls whose turn has come, unless the round has them already. */
+  /** Adds the costly calls whose turn has come. If the round has quick calls, it leaves the costly ones to the next round. */
   addCostly(drafts: EntryDraft[]): void {
-    if (this.#sessions.size === 0 || this.#plan.costlyAt !== null || this.#plan.shed.size > 0) return;
-    const at = drafts.length;
+    if (this.#sessions.size === 0 || this.#plan.hasCostly) return;
+    const [due] = this.#turns.due();
+    if (due === undefined) return;
+    this.#owesCostlyRound = drafts.some(({ kind }) => kind === EntryKind.command);
+    if (this.#owesCostlyRound) return;
+    this.#plan.hasCostly = true;
     this.#release(drafts, this.#turns.due(), MAX_OFFERS.costly, (waitMs) => (waitMs ?? 0) === 0);
-    if (drafts.length > at) this.#plan.costlyAt = at;
   }
 
   /** Returns true if the call at this position must be rejected without a run. */
@@ -118,14 +122,12 @@ export class WaitingCalls {
 
   /** Ends a round that has appended the first of its drafts. Returns the time until another round can make progress. */
   end(appended: number, offered: number): number {
-    const { costlyAt, heldMs } = this.#plan;
     this.#wasCut = appended < offered;
-    if (costlyAt !== null) this.#owesCostlyRound = costlyAt > 0 && appended <= costlyAt;
     const moved = new Set<SessionKey>();
     for (const { type, session } of this.#parked.endProposal(appended))
       if (type === 'take' || !this.#sessions.has(session)) moved.add(session);
     for (const session of moved) this.#queueFirst(session);
-    return this.#wasCut ? 0 : Math.min(heldMs, this.nextMs);
+    return this.#wasCut ? 0 : Math.min(this.#plan.heldMs, this.nextMs);
   }
 
   /** Drops the parked envelopes, because this node no longer leads in their term. */
@@ -210,7 +212,7 @@ function createPlan({ entries, bytes }: Capacity, isContended: boolean): Plan {
     maxEntries: entries,
     bytesLeft: Math.min(MAX_BATCH_BYTES, bytes),
     isContended,
-    costlyAt: null,
+    hasCostly: false,
     shed: new Set(),
     heldMs: Number.POSITIVE_INFINITY,
   };

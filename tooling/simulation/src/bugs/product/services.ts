@@ -83,11 +83,11 @@ export const SERVICE_BUGS: readonly Bug[] = [
     'unrun-calls-leave-the-park': {
       what: 'Parked commands are lost if their round ends before it has run them',
       marks: { 'appended-drafts': "(type === 'take' ? Infinity : appended)" },
-      symptom: /^calls-keep-order|^slow-calls-take-turns/,
     },
     'calls-run-in-arrival-order': {
       what: 'Other callers wait for the whole burst of a greedy one',
-      marks: { 'round-is-contended': 'false' },
+      seed: 2,
+      marks: { 'call-may-park': 'false' },
       symptom: /^slow-calls-take-turns/,
     },
   }),
