@@ -5,7 +5,14 @@
 
 export { OUT_OF_MEMORY, TOO_MUCH_WORK } from './machine/budget.ts';
 export { isRenewal, type MirroredQuery, mirrorTypeOf, overlaps } from './machine/client-facts.ts';
-export type { KvCommand, KvCondition, KvPlainCommand, KvQuery, KvStep } from './machine/types.ts';
+export type {
+  KvCommand,
+  KvCondition,
+  KvPlainCommand,
+  KvQuery,
+  KvStep,
+  StringCondition,
+} from './machine/types.ts';
 export { type KvResult, type KvScored, OK, WRONG_TYPE } from './operation/result.ts';
 export { kvResults } from './operation/result-codec.ts';
 export { CALENDAR_KEY } from './operation/system/calendar.ts';

@@ -10,5 +10,6 @@ export type {
   PublicCommands,
   ScheduledTasks,
   ServiceDefinition,
+  TaskListOptions,
 } from './service/types.ts';
 export { inputCodec, valueCodec } from './value-codec.ts';

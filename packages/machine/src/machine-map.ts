@@ -5,7 +5,7 @@ import type { Store } from './store.ts';
 import { decodeStored, encodeStored, setOwn } from './value-codec.ts';
 
 /** A value that was read from a map. It is a copy, so changing it would have no effect on the state. */
-export type Immutable<V> = V extends Date | Uint8Array
+export type Immutable<V> = V extends string | number | bigint | boolean | Date | Uint8Array
   ? V
   : V extends object
     ? { readonly [K in keyof V]: Immutable<V[K]> }

@@ -3,6 +3,7 @@ import {
   type CallsOf,
   type CommandDeclaration,
   defineMachine,
+  type Immutable,
   type InputOf,
   type InputSchema,
   type MachineDefinition,
@@ -17,6 +18,12 @@ const state = { users: mapOf<{ tags: string[] }>(), counts: mapOf<number>() };
 type Calls<D> = D extends MachineDefinition<infer C, infer Q> ? [CallsOf<C, 'o'>, CallsOf<Q, 'o'>] : never;
 
 describe('the types of defineMachine', () => {
+  it('keep branded primitives in a value that was read', () => {
+    type Branded = (string | number | bigint | boolean) & { readonly brand: 'id' };
+    const read = (row: Immutable<{ ids: Branded[] }>): readonly Branded[] => row.ids;
+    expectTypeOf(read).returns.toEqualTypeOf<Immutable<Branded[]>>();
+  });
+
   it('keeps `never` as the input of an unknown command, so that the calls of any machine fit its type', () => {
     const machine = defineMachine({ name: 'types', state, commands: { echo: (_, text: string) => text } });
     type AnyCommand = CommandDeclaration<typeof state>;

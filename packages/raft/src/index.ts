@@ -32,6 +32,7 @@ export type {
   MaxAge,
   NodeOptions,
   ReadyOptions,
+  SessionOptions,
   SmaltiNode,
 } from './api/group.ts';
 export type { ChangeOptions, LeaveOptions, Members, NewMember } from './api/members.ts';
@@ -70,6 +71,7 @@ export type {
 export type {
   BondStatus,
   ClockStatus,
+  FoundingStatus,
   GroupStatus,
   MachineVersionStatus,
   MemberStatus,

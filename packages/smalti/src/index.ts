@@ -31,16 +31,19 @@ export {
   type CommandContext,
   defineMachine,
   defineService,
+  type Immutable,
   type MachineDefinition,
   type MachineMap,
   mapOf,
   PagedStore,
   type QueryContext,
+  type ReadableState,
   type ReadonlyMachineMap,
   type ScanRange,
   type ScheduledTask,
   type ServiceContext,
   type ServiceDefinition,
+  type WritableState,
 } from '@smalti/machine';
 export type {
   HandWrittenMachine,
@@ -57,3 +60,4 @@ export { type CollectionsPlatform, openCollections } from './open-collections.ts
 export { openSmalti, sharedSmalti } from './open-smalti.ts';
 export type { ServiceMember } from './service-member.ts';
 export type { LeaveOptions, Smalti, SmaltiServers } from './smalti.ts';
+export type {} from './types.ts';

@@ -1,3 +1,4 @@
+export type {} from './index.ts';
 export {
   type Exploration,
   ExploreError,

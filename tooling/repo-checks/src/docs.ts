@@ -120,8 +120,8 @@ function writeExample(scratch: string, example: Example, index: number): string 
 }
 
 function typeCheck(scratch: string, examples: readonly Example[], files: readonly string[]): Violation[] {
-  // Users compile against the built declarations, not against the sources.
-  const compilerOptions = { customConditions: [] };
+  // Users compile against the built declarations, not against the sources. With the other options, this is as strict as `tsc --init`.
+  const compilerOptions = { customConditions: [], declaration: true, noUncheckedSideEffectImports: true };
   const config = { extends: '@smalti/config/typescript/typecheck.json', compilerOptions, include: ['*.ts'] };
   writeFileSync(join(scratch, 'tsconfig.json'), JSON.stringify(config));
   const tsc = spawn(process.execPath, [TSC, '-p', scratch, '--pretty', 'false'], packageFolder);

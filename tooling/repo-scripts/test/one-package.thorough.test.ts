@@ -1,5 +1,6 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import {
+  cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -12,6 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { freePort } from '@smalti/config/free-port';
+import { extractExamples, readComments, readDocuments, TSC } from '@smalti/repo-checks';
 import { buildSync } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { bundleApp, installInto } from '../src/runtimes/bundles.ts';
@@ -21,6 +23,19 @@ const home = mkdtempSync(join(tmpdir(), 'smalti-one-package-'));
 const project = join(home, 'project');
 const run = (cwd: string, ...args: readonly string[]) =>
   execFileSync(process.execPath, args, { cwd, encoding: 'utf8' }).trim();
+
+/** Links the libraries that a package of this repository uses into a project. */
+function installLibraries(folder: string, into: string): void {
+  const [source, modules] = [join(root, folder), join(into, 'node_modules')];
+  const { dependencies, devDependencies } = JSON.parse(readFileSync(join(source, 'package.json'), 'utf8'));
+  for (const name of Object.keys({ ...dependencies, ...devDependencies }).filter(
+    (each) => !each.includes('smalti'),
+  )) {
+    if (existsSync(join(modules, name))) continue;
+    mkdirSync(dirname(join(modules, name)), { recursive: true });
+    symlinkSync(realpathSync(join(source, 'node_modules', name)), join(modules, name), 'junction');
+  }
+}
 
 beforeAll(() => {
   run(root, 'tooling/repo-scripts/src/one-package.js');
@@ -35,7 +50,7 @@ it('has the command', () => {
 
 it('type-checks under node16, both imported and required', () => {
   const uses =
-    'export const open: Promise<smalti.Smalti> = smalti.openSmalti();\nexport const cluster = testing.testCluster();\n// @ts-expect-error\nsmalti.openSmalti({ data: 1 });\n// @ts-expect-error\ns3.s3Archive({ url: 1 });';
+    'export const open: Promise<smalti.Smalti> = smalti.openSmalti();\nexport const cluster = testing.testCluster();\nexport const state = smalti.mapOf();\n// @ts-expect-error\nsmalti.openSmalti({ data: 1 });\n// @ts-expect-error\ns3.s3Archive({ url: 1 });';
   writeFileSync(
     join(project, 'a.cts'),
     `import smalti = require('smalti');\nimport testing = require('smalti/testing');\nimport s3 = require('smalti/s3');\n${uses}`,
@@ -46,6 +61,7 @@ it('type-checks under node16, both imported and required', () => {
   );
   const options = [
     '--noEmit',
+    '--declaration',
     '--strict',
     '--module',
     'node16',
@@ -57,6 +73,68 @@ it('type-checks under node16, both imported and required', () => {
     join(root, 'node_modules/@types'),
   ];
   expect(run(project, join(root, 'node_modules/typescript/bin/tsc'), ...options, 'a.cts', 'b.mts')).toBe('');
+});
+
+describe('with the settings of tsc --init', { timeout: 180_000 }, () => {
+  const typed = join(home, 'typed');
+
+  beforeAll(() => {
+    installInto(typed);
+    for (const folder of ['packages/smalti', 'tooling/repo-checks', 'apps/seats', 'apps/web-service'])
+      installLibraries(folder, typed);
+    writeFileSync(join(typed, 'package.json'), '{"type":"module"}');
+    run(typed, TSC, '--init');
+  });
+
+  /** Compiles the files and folders as one program, and returns the errors. The two added options are those for Node.js. */
+  function compile(...include: string[]): string {
+    const compilerOptions = { types: ['node'], rewriteRelativeImportExtensions: true };
+    writeFileSync(
+      join(typed, 'program.json'),
+      JSON.stringify({ extends: './tsconfig.json', compilerOptions, include }),
+    );
+    const { stdout, stderr } = spawnSync(process.execPath, [TSC, '-p', 'program.json', '--noEmit'], {
+      cwd: typed,
+      encoding: 'utf8',
+    });
+    return stdout + stderr;
+  }
+
+  it('compiles the examples that need no other package of Smalti, with all their constants exported', () => {
+    for (const { path, line, code } of [...readDocuments(root), ...readComments(root)].flatMap(
+      extractExamples,
+    )) {
+      if (/'(@smalti\/|create-smalti-plugin)/.test(code)) continue;
+      const exported = code.replaceAll(/^(?=const |function |async function |class )/gm, 'export ');
+      writeFileSync(join(typed, `example-${path.replaceAll('/', '-')}-${line}.ts`), exported);
+    }
+    expect(compile('example-*.ts')).toBe('');
+  });
+
+  it('compiles the apps, and exports of every kind of value', () => {
+    const paths = [
+      'apps/seats/src',
+      'apps/seats/page',
+      'apps/web-service/src',
+      'tooling/docs-examples/src/service',
+      'tooling/repo-scripts/programs/exported-values.mts',
+    ];
+    for (const path of paths) cpSync(join(root, path), join(typed, path), { recursive: true });
+    expect(compile(...paths)).toBe('');
+  });
+
+  it.each([
+    ['client', "(await entry.connectSmalti('')).map('').see('').then((seen) => seen.unchanged)"],
+    ['testing', 'entry.testCluster()'],
+    ['toolkit', 'entry.logReplay()'],
+    ['s3', "entry.s3Archive({ url: '' })"],
+  ])('compiles an export of a program that imports only smalti/%s', (name, value) => {
+    writeFileSync(
+      join(typed, 'alone.ts'),
+      `import * as entry from 'smalti/${name}';\nexport const value = ${value};`,
+    );
+    expect(compile('alone.ts')).toBe('');
+  });
 });
 
 it('compiles and runs the composed cluster of the guide', async () => {
@@ -133,16 +211,6 @@ describe('the adapters', () => {
       ...['--noEmit', '--strict', '--skipLibCheck', '--module', module, '--types', 'node', file],
     );
 
-  function installFrameworks(): void {
-    const source = join(root, 'packages/smalti');
-    const { devDependencies } = JSON.parse(readFileSync(join(source, 'package.json'), 'utf8'));
-    for (const name of Object.keys(devDependencies).filter((each) => !each.includes('smalti'))) {
-      if (existsSync(join(modules, name))) continue;
-      mkdirSync(dirname(join(modules, name)), { recursive: true });
-      symlinkSync(realpathSync(join(source, 'node_modules', name)), join(modules, name), 'junction');
-    }
-  }
-
   beforeAll(() => {
     const [tarball, installed] = [join(home, 'adapters.tgz'), join(modules, '@smalti/adapters')];
     execFileSync('pnpm', ['pack', '--out', tarball], { cwd: join(root, 'packages/adapters') });
@@ -168,7 +236,7 @@ describe('the adapters', () => {
   it.each(['smalti/adapters', '@smalti/adapters'])(
     'of %s work, with types that fit their frameworks',
     (prefix) => {
-      installFrameworks();
+      installLibraries('packages/smalti', project);
       writeFileSync(join(project, 'adapters.mts'), program.replaceAll('smalti/adapters', prefix));
       expect(tsc('nodenext', 'adapters.mts')).toBe('');
       expect(run(project, 'adapters.mts')).toBe('works');
@@ -176,7 +244,7 @@ describe('the adapters', () => {
   );
 
   it('work as CommonJS, on the copies of the frameworks that the program has', () => {
-    installFrameworks();
+    installLibraries('packages/smalti', project);
     const names = ['express-rate-limit', 'express-session', 'fastify-session', 'keyv', 'socket.io'];
     const typed = names.map(
       (name, i) => `import a${i} = require('smalti/adapters/${name}');\n// @ts-expect-error\na${i}.missing;`,

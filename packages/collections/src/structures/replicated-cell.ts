@@ -33,10 +33,10 @@ export interface CellOptions extends CallOptions {
 const CELL_OPTIONS: OptionNames<CellOptions> = { ...CALL_OPTIONS, ttlMs: true };
 
 /** The cell has a new value. */
-interface CellSetEvent<V> extends Positioned {
+type CellSetEvent<V> = Positioned & {
   readonly type: 'set';
   readonly value: V;
-}
+};
 
 /** A change of a cell, as `watch` yields it. */
 export type CellChange<V> = CellSetEvent<V> | Cleared | Lagged<V>;

@@ -17,10 +17,10 @@ import {
 import type { EventStream } from '../waiting/iterators.ts';
 
 /** A value was added to the set, or deleted from it. */
-interface SetValueChange<T> extends Positioned {
+type SetValueChange<T> = Positioned & {
   readonly type: 'add' | 'delete';
   readonly value: T;
-}
+};
 
 /** A change of a set, as `watch` yields it. */
 export type SetChange<T> = SetValueChange<T> | Cleared | Lagged<ReadonlySet<T>>;

@@ -23,9 +23,9 @@ export interface Taken<V> {
 }
 
 /** One or more writes have changed the vec. */
-interface VecSomeChange extends Positioned {
+type VecSomeChange = Positioned & {
   readonly type: 'changed';
-}
+};
 
 /** A change of a vec, as `watch` yields it. */
 export type VecChange<V> = VecSomeChange | Cleared | Lagged<readonly V[]>;

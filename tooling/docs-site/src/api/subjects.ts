@@ -6,10 +6,11 @@ export const API_FOLDER = 'docs/api';
 export const API_INDEX = `${API_FOLDER}/README.md`;
 
 /**
- * Entry points without entries: internals, commands, and the parts from which `smalti` is assembled. Their types still get entries when
+ * Entry points without entries: internals, commands, `smalti/types`, and the parts from which `smalti` is assembled. Their types still get entries when
  * a public signature uses them.
  */
-const UNLISTED = /\/internal$|^create-|^@smalti\/(cli|collections|keyspace|node|server|wire)(\/|$)/;
+const UNLISTED =
+  /\/internal$|^smalti\/types$|^create-|^@smalti\/(cli|collections|keyspace|node|server|wire)(\/|$)/;
 
 /** These exports of unlisted entry points do get entries, because the documentation tells programs to use them. */
 export const SELECTED_EXPORTS: Readonly<Record<string, readonly string[]>> = {

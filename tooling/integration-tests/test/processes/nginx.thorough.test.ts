@@ -1,6 +1,6 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import { request } from 'node:https';
 import { join, resolve } from 'node:path';
@@ -11,8 +11,9 @@ import { FIRST } from '@smalti/config/certificates';
 import { freePort } from '@smalti/config/free-port';
 import { needs, nginxPath } from '@smalti/config/requirements';
 import { until } from '@smalti/config/until';
+import { defineService, mapOf, openSmalti } from 'smalti';
 import { connectSmalti } from 'smalti/client';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { Cluster } from '../../processes/cluster.ts';
 import type { ClusterNode } from '../../processes/cluster-node.ts';
 
@@ -24,8 +25,8 @@ const PAGE_ORIGIN = 'https://app.example.com';
 const MAX_COMMAND_BYTES = 4 * 1024 * 1024;
 
 /** Writes the shipped file with this test's addresses, and a main configuration that includes it. Returns the flags that select them. */
-function configure({ directory, nodes }: Cluster, port: number): string[] {
-  const site = CONFIGURATION.replaceAll(/10\.0\.0\.(\d):8001/g, (_, n) => nodes[n - 1]?.http ?? '')
+function configure(directory: string, addresses: readonly string[], port: number): string[] {
+  const site = CONFIGURATION.replaceAll(/10\.0\.0\.(\d):8001/g, (_, n) => addresses[n - 1] ?? '')
     .replace('listen 443', `listen 127.0.0.1:${port}`)
     .replaceAll('/etc/smalti', directory);
   const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
@@ -85,7 +86,11 @@ describe('three nodes behind the nginx configuration', needs('nginx'), () => {
     const env = () => ({ SMALTI_PASSWORD: PASSWORD });
     cluster = await Cluster.start({ flags: ['--allowed-origins', PAGE_ORIGIN], env });
     port = await freePort();
-    flags = configure(cluster, port);
+    flags = configure(
+      cluster.directory,
+      cluster.nodes.map(({ http }) => http),
+      port,
+    );
     nginx = spawn(program, flags, { stdio: ['ignore', 'ignore', 'inherit'] });
     await until('nginx answers', () => statusOf('/'));
   }, 60_000);
@@ -102,6 +107,7 @@ describe('three nodes behind the nginx configuration', needs('nginx'), () => {
     '/metrics',
     '/queues',
     '/audit',
+    '/tasks',
     '/admin/members',
     '/admin/backup',
     '/admin/members/n1%2F..%2F..%2F..%2Fkv%2Fa',
@@ -112,6 +118,41 @@ describe('three nodes behind the nginx configuration', needs('nginx'), () => {
 
   it('passes dots in a path on as part of the key', async () => {
     expect(await text(await send('/kv/../metrics'))).toContain('KEY_NOT_FOUND');
+  });
+
+  it.each(['/commands/../metrics', '/queries/../status'])('serves no other route under %s', async (path) => {
+    expect(await statusOf(path)).toBe(404);
+  });
+
+  it('passes the commands and queries of a service, and their preflight requests', async () => {
+    const machine = defineService({
+      name: 'example.com/visits',
+      state: { counts: mapOf<number>() },
+      commands: { visit: ({ counts }) => counts.update('all', (count = 0) => count + 1) },
+      queries: { count: ({ counts }) => counts.get('all') },
+    });
+    await using member = await openSmalti({
+      machine,
+      password: PASSWORD,
+      http: '127.0.0.1:0',
+      allowedOrigins: [PAGE_ORIGIN],
+    });
+    const [directory, ownPort] = [mkdtempSync(join(cluster.directory, 'service-')), await freePort()];
+    const proxy = spawn(program, configure(directory, Array(3).fill(member.servers.http), ownPort), {
+      stdio: 'ignore',
+    });
+    onTestFinished(async () => {
+      if (proxy.kill()) await once(proxy, 'exit');
+    });
+    const call = (path: string, method = 'POST') =>
+      fetch(`https://127.0.0.1:${ownPort}${path}`, {
+        method,
+        headers: { ...AUTHORIZED, origin: PAGE_ORIGIN, 'access-control-request-method': 'POST' },
+      });
+    const preflight = await until('nginx answers', () => call('/commands/visit', 'OPTIONS'));
+    expect(preflight.headers.get('access-control-allow-origin')).toBe(PAGE_ORIGIN);
+    expect(await (await call('/commands/visit')).json()).toMatchObject({ result: 1 });
+    expect(await (await call('/queries/count?consistency=weak')).json()).toMatchObject({ result: 1 });
   });
 
   it('leaves passwords and origins to the nodes', async () => {
