@@ -286,6 +286,35 @@ describe('the task runner', () => {
     expect(limits).toEqual({ spin: [5000, ...Array(99).fill(325)], mail: [5000] });
   });
 
+  it.each([
+    [900, [5000, 5000, 5000, 5000, 5000, 5000, 5000]],
+    [3000, [5000, 5000, 325, 325, 325, 325, 325]],
+  ])('gives an action whose starts take %i ms the limits %j in successive terms', async (ms, expected) => {
+    const limits: number[] = [];
+    let [now, limitMs] = [0, 0];
+    const clock = { now: () => now, wallNow: () => now, setTimer: () => ({ cancel() {} }) };
+    const watchdog = (given: number, work: () => void): boolean => {
+      limitMs = given;
+      work();
+      return true;
+    };
+    const mail = (): void => {
+      limits.push(limitMs);
+      now += ms;
+    };
+    const before = new Leader();
+    before.plan('a', 0, 'mail');
+    for (const _ of expected) {
+      const leader = new Leader(
+        { clock, watchdog },
+        defineService({ ...base, commands: {}, actions: { mail } }),
+      );
+      leader.apply(before.log);
+      await leader.lead();
+    }
+    expect(limits).toEqual(expected);
+  });
+
   it('starts each action in a fresh async context', async () => {
     const request = new AsyncLocalStorage<string>();
     const seen: unknown[] = [];

@@ -2,7 +2,7 @@ import { onAbort, RejectCommand, SmaltiError, type Timer } from '@smalti/core';
 import { type Leadership, runDetached, ServiceReason, wasTerminated } from '@smalti/core/internal';
 import type { Action, HandlerTable } from '../handler-table.ts';
 import { inputCodec } from '../value-codec.ts';
-import { serviceCall } from './codecs.ts';
+import { type ServiceCall, serviceCall } from './codecs.ts';
 import { type Failure, toFailure } from './failures.ts';
 import type { LimitedRuns } from './limited-runs.ts';
 import { encodeTaskCall, type TaskCall } from './task-calls.ts';
@@ -18,6 +18,8 @@ const COMMAND_LIMITS = { maxAttempts: 5, timeoutMs: 0 };
 const MAX_LOST_ATTEMPTS = 2;
 /** The synchronous start of an action may load a large library, which a termination would leave half loaded for good. */
 const ACTION_START_MS = 5000;
+/** A start is long if it takes this many time limits of a command, which is the election timeout. */
+const LONG_START_LIMITS = 4;
 const LEASE_MARGIN_MS = 5000;
 const MIN_BACKOFF_MS = 1000;
 const MAX_BACKOFF_MS = 300_000;
@@ -25,6 +27,9 @@ const RETRY_MS = 100;
 /** Group time can jump, and a version can become active, without a write to a task. */
 const MAX_SLEEP_MS = 1000;
 const MAX_CHAIN_LENGTH = 100;
+
+/** Sums the long starts of each action, in milliseconds. The key is the watchdog, of which a process has one. */
+const longStarts = new WeakMap<object, Map<string, number>>();
 
 /** Fires the due commands and runs the due actions, for one term of this node's leadership. */
 export class TaskRunner {
@@ -283,7 +288,7 @@ export class TaskRunner {
     { id, name, input, attempts: attempt }: Task,
     { run, timeoutMs }: Action,
   ): Promise<Failure | null> {
-    const { clock, maxMs, watchdog } = this.#runs.host;
+    const { clock } = this.#runs.host;
     const controller = new AbortController();
     const { signal } = controller;
     let timer: Timer;
@@ -310,13 +315,32 @@ export class TaskRunner {
         }
       };
       const call = serviceCall(name, inputCodec.encode([id, attempt]), 0, '');
-      const limitMs = Math.max(maxMs, wasTerminated(watchdog, `the action ${name}`) ? 0 : ACTION_START_MS);
-      if ('reason' in this.#runs.runOnce('action', call, start, limitMs))
-        timeOut(`running for ${limitMs} ms without an await: look for an endless loop`);
+      this.#runStart(call, start, timeOut);
     }).finally(() => {
       timer.cancel();
       unlisten();
     });
+  }
+
+  /**
+   * Runs an action up to its first `await`. Each long start can move the leadership, so an action gets only the time limit of a command
+   * once it has been terminated, or its long starts add up to {@link ACTION_START_MS}.
+   */
+  #runStart(call: ServiceCall, start: () => Promise<void>, timeOut: (detail: string) => void): void {
+    const { clock, maxMs, watchdog } = this.#runs.host;
+    const sums = (watchdog && longStarts.get(watchdog)) ?? new Map<string, number>();
+    const usedMs = sums.get(call.name) ?? 0;
+    const isUsedUp = usedMs >= ACTION_START_MS || wasTerminated(watchdog, `the action ${call.name}`);
+    const limitMs = isUsedUp ? maxMs : Math.max(maxMs, ACTION_START_MS);
+    const startedAt = clock.now();
+    const isTerminated = 'reason' in this.#runs.runOnce('action', call, start, limitMs);
+    const ms = clock.now() - startedAt;
+    if (watchdog !== undefined && ms >= LONG_START_LIMITS * maxMs)
+      longStarts.set(watchdog, sums.set(call.name, usedMs + ms));
+    if (isTerminated)
+      timeOut(
+        `running for ${limitMs} ms without an await: look for an endless loop, or move long work to a worker thread`,
+      );
   }
 
   async #send(...call: TaskCall): Promise<boolean> {
