@@ -67,7 +67,7 @@ describe('the output of a handler', () => {
     const write = vi.spyOn(process[name], 'write').mockReturnValue(true);
     onTestFinished(() => write.mockRestore());
     vmWatchdog(60_000, () => {
-      process[name].write('a');
+      process[name].write('a', 'utf8');
       expect(write).not.toHaveBeenCalled();
     });
     expect(write).toHaveBeenCalledExactlyOnceWith('a', undefined);
@@ -98,6 +98,17 @@ describe('the output of a handler', () => {
     held.release();
     expect(written).toHaveLength(1001);
     expect(written[1000]?.slice(1048 * line.length)).toMatch(/^\nsmalti: .* dropped\n$/);
+  });
+
+  it('leaves no chain of wrappers if an action patches the stream, and restores it after an await', () => {
+    const out = createStream([]);
+    const held = new HeldOutput([out]);
+    const { write } = out;
+    out.write = () => true;
+    held.release();
+    out.write = write;
+    new HeldOutput([out]).release();
+    expect(out.write).toBe(Writable.prototype.write);
   });
 
   it('passes through the wrapper of a library that the handler has loaded', () => {

@@ -19,7 +19,7 @@ interface Target {
   readonly stream: OutputStream;
   readonly write: OutputStream['write'];
   readonly isOwnWrite: boolean;
-  readonly replacement: unknown;
+  readonly replacement: object;
   readonly errorListeners: readonly unknown[];
 }
 
@@ -28,6 +28,9 @@ interface HeldWrite {
   readonly chunk: string | Uint8Array;
   readonly done: Callback | undefined;
 }
+
+/** Maps each replacement that a library has wrapped to the method behind it. The library may put the replacement back later. */
+const replacedWrites = new WeakMap<object, OutputStream['write']>();
 
 /** Holds the writes to stdout and stderr back while the watchdog runs. A stream whose write is terminated waits for that write for ever. */
 export class HeldOutput {
@@ -56,8 +59,8 @@ export class HeldOutput {
     process.off('exit', this.release);
     for (const { stream, write, isOwnWrite, replacement } of this.#targets) {
       // A library that the handler has loaded may have wrapped the replacement, which now passes all writes on.
-      if (stream.write !== replacement) continue;
-      if (isOwnWrite) Reflect.set(stream, 'write', write);
+      if (stream.write !== replacement) replacedWrites.set(replacement, write);
+      else if (isOwnWrite) Reflect.set(stream, 'write', write);
       else Reflect.deleteProperty(stream, 'write');
     }
     const rest = this.#writes.splice(MAX_SEPARATE_WRITES);
@@ -69,7 +72,8 @@ export class HeldOutput {
   };
 
   #intercept(stream: OutputStream): Target {
-    const { write } = stream;
+    // A chain of old replacements would grow until each write overflows the stack.
+    const write = replacedWrites.get(stream.write) ?? stream.write;
     const replacement = (...args: unknown[]): boolean => {
       const [chunk, encoding] = args;
       // The stream throws for an invalid chunk before it changes its state.
@@ -102,7 +106,9 @@ export class HeldOutput {
 function copyChunk(chunk: string | ArrayBufferView, encoding: unknown): string | Uint8Array {
   if (typeof chunk !== 'string')
     return Buffer.from(new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.byteLength));
-  return typeof encoding === 'string' ? Buffer.from(chunk, encoding as BufferEncoding) : chunk;
+  // A library that has patched `write` may rely on getting text as text.
+  const isPlainText = typeof encoding !== 'string' || /^utf-?8$/i.test(encoding);
+  return isPlainText ? chunk : Buffer.from(chunk, encoding as BufferEncoding);
 }
 
 function join(target: Target, writes: readonly HeldWrite[]): HeldWrite {
