@@ -1,3 +1,4 @@
+import { AsyncResource } from 'node:async_hooks';
 import {
   Adapter,
   type BroadcastOptions,
@@ -126,9 +127,11 @@ export function createAdapter(
     onError,
   };
   adaptersWithOwnTopics.set(smalti, context.withOwnTopics);
+  // A request may create a namespace, whose subscription would keep that request's async context for all later messages.
+  const scope = new AsyncResource('SmaltiSocketIo');
   // Socket.IO calls this with `new`, which an arrow function does not allow.
   return function adapterOf(namespace) {
-    return new SmaltiAdapter(namespace, context);
+    return scope.runInAsyncScope(() => new SmaltiAdapter(namespace, context));
   };
 }
 

@@ -1,5 +1,5 @@
 import type { SmaltiError } from '@smalti/core';
-import { runDetached } from '@smalti/core/internal';
+import { captureContext } from '@smalti/core/internal';
 import type { Link } from './link.ts';
 import type { ClientPlatform } from './platform.ts';
 
@@ -48,7 +48,8 @@ export class StatusReporter {
   }
 
   listen(listener: ConnectionListener): () => void {
-    const own: ConnectionListener = (status) => runDetached(() => listener(status));
+    const runInContext = captureContext();
+    const own: ConnectionListener = (status) => runInContext(() => listener(status));
     this.#listeners.add(own);
     return () => void this.#listeners.delete(own);
   }

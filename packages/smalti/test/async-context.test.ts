@@ -2,6 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { silentLogger as logger } from '@smalti/core';
 import { nodePlatform } from '@smalti/platform-node';
 import { describe, expect, it } from 'vitest';
+import { SmaltiSessionStore } from '../src/adapters/express-session.ts';
 import { connectSmalti } from '../src/client.ts';
 import { type Collections, defineMachine, defineService, openSmalti } from '../src/index.ts';
 import { testCluster } from '../src/testing.ts';
@@ -52,7 +53,7 @@ describe.each(['member', 'client'])('on a %s that a request has opened', (kind) 
     await test(kind === 'member' ? member : client);
   }
 
-  it('a job sees no request, and no context of the job before it', () =>
+  it('a job sees the context of its worker, and not that of its producer or of the job before it', () =>
     use(async (smalti) => {
       const queue = smalti.queue<string>('jobs', { keepResultMs: 60_000 });
       const jobs = await Promise.all(['a', 'b'].map((name) => request.run(name, () => queue.put(name))));
@@ -62,16 +63,24 @@ describe.each(['member', 'client'])('on a %s that a request has opened', (kind) 
         return seen;
       };
       void request.run('starter', () => queue.work(handler, { concurrency: 2 }));
-      expect(await Promise.all(jobs.map(({ id }) => queue.result(id)))).toEqual(['none', 'none']);
+      expect(await Promise.all(jobs.map(({ id }) => queue.result(id)))).toEqual(['starter', 'starter']);
     }));
 
-  it('a schedule sees no request', () =>
+  it('a schedule sees the context of its declaration', () =>
     use(async (smalti) => {
       const seen = contextOf(async (handler) => {
         await smalti.schedule('yearly', '0 0 1 1 *', handler).stored;
-        await smalti.runSchedule('yearly');
+        await request.run('other', () => smalti.runSchedule('yearly'));
       });
-      expect(await seen).toBe('none');
+      expect(await seen).toBe('starter');
+    }));
+
+  it('the callbacks of a session store keep their own request', () =>
+    use(async (smalti) => {
+      const store = new SmaltiSessionStore(smalti);
+      const visit = () =>
+        new Promise((resolve) => store.get('id', () => store.destroy('id', () => resolve(current()))));
+      expect(await Promise.all(['a', 'b'].map((name) => request.run(name, visit)))).toEqual(['a', 'b']);
     }));
 
   it('listeners see neither the request that writes nor the one that closes', () =>
@@ -81,12 +90,12 @@ describe.each(['member', 'client'])('on a %s that a request has opened', (kind) 
       const held = await smalti.lock('lock').acquire();
       const changed = contextOf((listener) => mirror.subscribe(listener));
       await request.run('writer', () => cell.set(1));
-      expect(await changed).toBe('none');
+      expect(await changed).toBe('starter');
       const closed = contextOf((listener) => mirror.subscribe(listener));
       const aborted = contextOf((listener) => held.signal.addEventListener('abort', listener));
       void aborted.then(() => held.release());
       await request.run('closer', () => Promise.all([mirror.close(), smalti.close()]));
-      expect([await closed, await aborted]).toEqual(['none', 'none']);
+      expect([await closed, await aborted]).toEqual(['starter', 'none']);
     }));
 
   it('the callbacks of a call, and the loops of watchers and subscribers, keep their own request', () =>
@@ -111,7 +120,7 @@ it('a connection listener does not see the request that closes its client', asyn
   const client = await cluster.connect();
   const seen = contextOf((listener) => client.onConnectionChange(listener));
   await request.run('closer', () => client.close());
-  expect(await seen).toBe('none');
+  expect(await seen).toBe('starter');
 });
 
 it('each call of a ticket function sees the request that has connected', async () => {

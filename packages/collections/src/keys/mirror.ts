@@ -1,7 +1,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
 import { onAbort, SmaltiError } from '@smalti/core';
-import { runDetached } from '@smalti/core/internal';
+import { captureContext } from '@smalti/core/internal';
 import { dequal } from 'dequal';
 import type { Backend, FeedSubject, LocalCopy, Mirror } from '../backend/state-view.ts';
 import { textIn, throwIfError, throwIfFailed, valuesOf } from '../calls/results.ts';
@@ -65,10 +65,11 @@ export function createMirror(
       return snapshot;
     },
     subscribe(listener) {
+      const runInContext = captureContext();
       // The listener runs in a microtask, so that it never sees or disturbs an update in progress.
       const notify = (): void => {
         Promise.resolve()
-          .then(() => stops.length > 0 && runDetached(listener))
+          .then(() => stops.length > 0 && runInContext(listener))
           .catch((error) => client.logger.warn(`a listener of ${where} threw: ${error}`, {}));
       };
       const stops = [copy.changed(notify), onAbort(ends, notify)];

@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { randomUUID } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -115,6 +116,19 @@ describe.each([
     for (const event of events.slice(25)) late.emit(...event);
     await late.timeout(WITHIN.timeout).emitWithAck('flush');
     expect(a.events).toEqual(events);
+  });
+
+  it('calls listeners in the async context of createAdapter, whichever request has created their namespace', async () => {
+    const request = new AsyncLocalStorage<string>();
+    const adapter = request.run('program', () => createAdapter(smalti, { name: randomUUID(), ...topics }));
+    const open = () => {
+      const io = new Server({ adapter });
+      onTestFinished(() => io.of('/').adapter.close());
+      return io;
+    };
+    const receiver = request.run('visitor', open).on('ask', (reply) => reply(request.getStore()));
+    await receiver.fetchSockets();
+    expect(await open().serverSideEmitWithAck('ask')).toEqual(['program']);
   });
 
   it('applies an operation to its own sockets before the call returns', async () => {

@@ -1,5 +1,5 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
-import { runDetached } from '@smalti/core/internal';
+import { captureContext } from '@smalti/core/internal';
 import { effectiveTerms, type JobExtras, NO_TERMS } from '@smalti/keyspace/wire';
 import { badOption, wholeNumber } from '../../calls/option-checks.ts';
 import { isFinalError, subjectGuard } from '../../calls/results.ts';
@@ -103,6 +103,8 @@ export class Worker<V> {
   readonly #limitCommands: ReturnType<typeof settingsCommands>;
   readonly #stopSignal: AbortSignal;
   readonly #jobEnded = new Notifier();
+  /** Gives each job the async context of the call of `work`, whatever context the job before it has entered. */
+  readonly #runInContext = captureContext();
   /** The number of running jobs, plus the jobs whose outcome the group has not confirmed yet. */
   #unsettledCount = 0;
 
@@ -218,8 +220,7 @@ export class Worker<V> {
   async #startJob(lease: JobLease, ended?: () => void): Promise<void> {
     lease.slots = this.#slots;
     this.#unsettledCount++;
-    // A job belongs neither to the request that has started the worker, nor to the job before it.
-    await runDetached(() => lease.during(() => this.#runJob(lease))).catch(() => {});
+    await this.#runInContext(() => lease.during(() => this.#runJob(lease))).catch(() => {});
     this.#unsettledCount--;
     ended?.();
     this.#jobEnded.notify();
