@@ -7,9 +7,44 @@ const COSTLY_MS = 1;
 /** Tells apart the calls that have no caller: a client session, a connection or a handle. */
 export type Source = string | object | undefined;
 
+/** A linked list of waiters. Every query passes one, and a `Set` would make a quick query about a quarter slower. */
+class Line<Item> {
+  size = 0;
+  #first: Waiter<Item> | null = null;
+  #last: Waiter<Item> | null = null;
+
+  add(waiter: Waiter<Item>): void {
+    waiter.previous = this.#last;
+    if (this.#last === null) this.#first = waiter;
+    else this.#last.next = waiter;
+    this.#last = waiter;
+    this.size += 1;
+  }
+
+  delete(waiter: Waiter<Item>): void {
+    const { previous, next } = waiter;
+    if (previous === null) this.#first = next;
+    else previous.next = next;
+    if (next === null) this.#last = previous;
+    else next.previous = previous;
+    waiter.previous = null;
+    waiter.next = null;
+    this.size -= 1;
+  }
+
+  /** Only the current waiter may leave during the iteration. */
+  *[Symbol.iterator](): Generator<Waiter<Item>> {
+    for (let waiter = this.#first; waiter !== null; ) {
+      const { next } = waiter;
+      yield waiter;
+      waiter = next;
+    }
+  }
+}
+
 /** The record of one source's calls of one handler. */
 class Flow<Item> {
-  readonly waiters = new Set<Waiter<Item>>();
+  readonly waiters = new Line<Item>();
   /** True if the last run was costly. */
   isCostly = false;
   costlyAt = Number.NEGATIVE_INFINITY;
@@ -44,16 +79,20 @@ export class Waiter<Item> {
   readonly item: Item;
   readonly call: ServiceCall;
   readonly source: Source;
-  readonly #quick: Set<Waiter<Item>>;
+  previous: Waiter<Item> | null = null;
+  next: Waiter<Item> | null = null;
+  readonly #quick: Line<Item>;
   #flow: Flow<Item> | null = null;
 
-  constructor(item: Item, call: ServiceCall, source: Source, quick: Set<Waiter<Item>>) {
+  constructor(item: Item, call: ServiceCall, source: Source, quick: Line<Item>) {
     this.item = item;
     this.call = call;
     this.source = source;
-    this.#quick = quick.add(this);
+    this.#quick = quick;
+    quick.add(this);
   }
 
+  /** Must be called only once. */
   leave(): void {
     const flow = this.#flow;
     (flow?.waiters ?? this.#quick).delete(this);
@@ -87,7 +126,7 @@ interface FlowsDeps {
 export class Flows<Item> {
   readonly #deps: FlowsDeps;
   readonly #handlers = new Map<string, HandlerFlows<Item>>();
-  readonly #quick = new Set<Waiter<Item>>();
+  readonly #quick = new Line<Item>();
   #turnCount = 0;
   #sweptAt = Number.NEGATIVE_INFINITY;
 

@@ -25,6 +25,8 @@ export interface Batch<Outcome> extends SliceOptions {
   sourceAt?(index: number): Source;
   /** @param beforeRead throws once the call is out of time. */
   run(call: ServiceCall, index: number, beforeRead: () => void): Outcome;
+  /** Receives the duration of each run. */
+  onRunEnd?(index: number, ms: number): void;
   /** Returns the outcome of a call whose run has thrown or timed out. */
   fail(call: ServiceCall, failure: Failure): Outcome;
 }
@@ -98,7 +100,9 @@ export class LimitedRuns {
     const runs: TimedRun[] = [];
     const flows = batch.sourceAt && this.#flows[batch.kind];
     const endRun = (call: ServiceCall, index: number): void => {
-      runs.push({ flows, call, source: batch.sourceAt?.(index), ms: slice.callMs });
+      const ms = slice.callMs;
+      batch.onRunEnd?.(index, ms);
+      runs.push({ flows, call, source: batch.sourceAt?.(index), ms });
     };
     const isFinished = slice.watch(() => this.#runCalls(batch, slice, outcomes, fail, endRun));
     const { current } = slice;

@@ -179,17 +179,7 @@ export class QueryQueue {
   #runSlice(queries: readonly QueuedQuery[]): void {
     const { host } = this.#runs;
     const source = this.#source;
-    let running: {
-      readonly query: QueuedQuery;
-      readonly scope: HandlerScope;
-      readonly since: number;
-    } | null = null;
-    const endRun = (): void => {
-      if (running === null) return;
-      running.scope.close();
-      running.query.runningMs += host.clock.now() - running.since;
-      running = null;
-    };
+    let lastScope: HandlerScope | undefined;
     host.checkReads();
     const applied = host.applied();
     const readSets: ReadSet[] = [];
@@ -198,14 +188,17 @@ export class QueryQueue {
       callAt: (index) => queries[index]?.call ?? null,
       sourceAt: (index) => queries[index]?.asker?.source,
       run: (call, index, beforeRead) => {
-        endRun();
+        lastScope?.close();
         const query = queries[index] as QueuedQuery;
         const { state } = query;
         const at = state === null ? applied : query.at;
         const scope = new HandlerScope(state?.snapshot ?? source.current(), this.#runs.warn, beforeRead);
         if (state === null) scope.reads = readSets[index] = new ReadSet();
-        running = { query, scope, since: host.clock.now() };
+        lastScope = scope;
         return { result: source.run(call, scope), at };
+      },
+      onRunEnd: (index, ms) => {
+        (queries[index] as QueuedQuery).runningMs += ms;
       },
       fail: (call, failure) => ({
         error:
@@ -214,7 +207,7 @@ export class QueryQueue {
             : toError('query', failure),
       }),
     });
-    endRun();
+    lastScope?.close();
     // A handler may have caught the error of a damaged chunk.
     host.checkReads();
     for (const [index, outcome] of outcomes.entries()) {

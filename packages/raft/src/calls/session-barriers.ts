@@ -4,8 +4,9 @@ import type { Request } from './request.ts';
 /** The requests of a handle since it sent a command that may be slow. */
 interface Barrier {
   readonly session: string;
-  /** The pending requests of that session. */
-  readonly ahead: Set<Request>;
+  /** The number of pending requests of that session, since the request with the number `first`. */
+  ahead: number;
+  readonly first: number;
   /** The first request of another session, and all later ones. */
   readonly held: Request[];
 }
@@ -36,13 +37,18 @@ export class SessionBarriers {
     const barrier = this.#barriers.get(calls);
     if (barrier === undefined) {
       if (mayBeSlow)
-        this.#barriers.set(calls, { session: barrierKeyOf(request), ahead: new Set([request]), held: [] });
+        this.#barriers.set(calls, {
+          session: barrierKeyOf(request),
+          ahead: 1,
+          first: request.number,
+          held: [],
+        });
       return false;
     }
     const isHeld =
       /* mark: other-session-waits */ barrier.held.length > 0 || barrier.session !== barrierKeyOf(request);
     if (isHeld) barrier.held.push(request);
-    else barrier.ahead.add(request);
+    else barrier.ahead += 1;
     return isHeld;
   }
 
@@ -50,11 +56,15 @@ export class SessionBarriers {
     const { calls } = request;
     if (calls === null || this.#barriers.size === 0) return;
     const barrier = this.#barriers.get(calls);
-    if (!barrier?.ahead.delete(request) || barrier.ahead.size > 0) return;
+    if (barrier === undefined || !isAhead(request, barrier) || --barrier.ahead > 0) return;
     this.#barriers.delete(calls);
     const released = barrier.held.filter((each) => each.state !== 'done' && !this.holds(each));
     if (released.length > 0) this.#release(released);
   }
+}
+
+function isAhead({ number }: Request, { first, held }: Barrier): boolean {
+  return number >= first && number < (held[0]?.number ?? Number.POSITIVE_INFINITY);
 }
 
 function barrierKeyOf({ kind }: Request): string {
