@@ -24,7 +24,7 @@ const DEFAULT_SEEDS = [...PINNED_SEEDS, ...CHOSEN_SEEDS];
 const SERVICE_SEEDS = ['service-333', 'paged-service-29', 'paged-service-3'];
 /** A thorough run adds these seeds, each for a situation that few fresh seeds reach. */
 const RARE_SERVICE_SEEDS = {
-  'paged-service-19': 'service outcome out-of-memory',
+  'service-11': 'service outcome out-of-memory',
   'paged-service-35': 'fault missed-wake',
   'service-104': 'greedy small command with a large write',
 };

@@ -1,5 +1,5 @@
 /** Checks the archive of a cluster, and restores it as the first node of a new one. */
-import { isDeepStrictEqual } from 'node:util';
+import { inspect, isDeepStrictEqual } from 'node:util';
 import {
   ArchiveClient,
   type ArchivedCheckpoint,
@@ -121,8 +121,12 @@ export function checkReplay(original: Cluster, restored: Cluster, point: Restore
   const { world } = original;
   for (let index = point.checkpoint.index + 1; index <= point.index; index++) {
     if (original.results.has(index)) world.count('replayed entry');
-    if (!isDeepStrictEqual(restored.results.get(index), original.results.get(index)))
-      world.fail('backups-restore', `entry ${index} has another effect after the restore`);
+    const [before, after] = [original, restored].map(({ results }) => results.get(index));
+    if (!isDeepStrictEqual(after, before))
+      world.fail(
+        'backups-restore',
+        `entry ${index} has another effect after the restore: ${inspect(after)}, not ${inspect(before)}`,
+      );
   }
 }
 

@@ -155,11 +155,15 @@ export class Deployment {
   #observeReplica(node: TestNode, replica: ReturnType<Service>, observe: (entry: Entry) => void) {
     const machine = Object.assign(replica, { time: 0, followers: new Set<{ key: string }>() });
     const apply = machine.apply.bind(machine);
+    let observedIndex = 0;
     const report = (command: LoggedCommand, context: ApplyContext): void => {
       const [{ at, time, version }, { result, reason }] = [context, command];
       machine.time = time;
       this.#appliedIndexes.set(node.id, at.index);
       this.ledger.commit(command, context);
+      // After a repair, a replica may repeat its last entry, which the cluster would take for a second command of that entry.
+      if (at.index === observedIndex) return;
+      observedIndex = at.index;
       // The cluster records these fields for a restore. Only the workloads of the keyspace read the others.
       observe({ index: at.index, time, version, result: reason ?? result } as unknown as Entry);
     };
