@@ -16,10 +16,15 @@ import { failure } from './protocol/reply.ts';
  */
 const HTTP_WORDS: ReadonlySet<string> = new Set(['post', 'host:']);
 
-/** Starts a request. Returns its reply or error if that is known immediately, and otherwise null. */
-export function runCommand(call: ClientCall): string | null {
+/**
+ * Starts a request. Returns its reply or error if that is known immediately, and otherwise null.
+ *
+ * @param limitError the parser's reason to refuse an oversized request, or null.
+ */
+export function runCommand(call: ClientCall, limitError: string | null): string | null {
   const name = word(call, 0).toLowerCase();
-  const reply = startCommand(call, name);
+  const reply =
+    limitError === null ? startCommand(call, name) : refuseCommand(call, failure(`ERR ${limitError}`));
   if (reply !== null) keepUnsentScript(call, name);
   return reply;
 }
@@ -46,7 +51,7 @@ function startCommand(call: ClientCall, name: string): string | null {
 }
 
 /** Refuses a request with `reply` without running it. An open transaction is aborted. */
-export function refuseCommand(call: Call, reply: string): string {
+function refuseCommand(call: Call, reply: string): string {
   return call.connection.transaction.open
     ? abortTransaction(call, word(call, 0).toLowerCase(), reply)
     : reply;

@@ -6,7 +6,7 @@ import { changesProtocol } from './commands/connection.ts';
 import type { ClientLink } from './context/client-link.ts';
 import type { ClientCall } from './context/command.ts';
 import { type ConnectionState, joinAddress } from './context/connection-state.ts';
-import { refuseCommand, runCommand } from './dispatch.ts';
+import { runCommand } from './dispatch.ts';
 import { scheduleStep } from './execution/time-slices.ts';
 import { LOADING_ERROR } from './execution/writes.ts';
 import type { RespLimits } from './protocol/limits.ts';
@@ -364,8 +364,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   }
 
   #startCall(call: ClientCall, hasAwaitedGroup: boolean): void {
-    const { refusal } = this.#parser;
-    const reply = refusal === null ? runCommand(call) : refuseCommand(call, failure(`ERR ${refusal}`));
+    const reply = runCommand(call, this.#parser.refusal);
     if (reply === LOADING_ERROR && !hasAwaitedGroup) this.#awaitGroup(call);
     else if (reply !== null) call.reply(reply);
   }

@@ -1,5 +1,8 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
+import { OVER_LIMIT_BYTES } from '../../src/resp/context/command.ts';
+import { ScriptWindow } from '../../src/resp/context/script-window.ts';
 import { UncachedScripts } from '../../src/resp/context/uncached-scripts.ts';
+import { send } from '../../src/resp/execution/writes.ts';
 
 const evaluate = (sha: string, source: string | null = null) =>
   ({ op: 'eval', mode: 'write', sha, source, keys: [], args: [] }) as const;
@@ -24,4 +27,28 @@ it.each([
   const scripts = new UncachedScripts(() => false);
   for (let i = 0; i < count; i++) scripts.add(String(i), 'x'.repeat(bytes));
   expect([scripts.has('0'), scripts.has('1')]).toEqual([false, true]);
+});
+
+it.each([
+  ['-ERR the job is missing', true],
+  ['-ERR Error compiling script (new function): user_script:1: unexpected symbol', false],
+  ['-ERR Unknown lua shebang option: x', false],
+])('after the reply %s, keeping an uncached script is %s', (reply, isKept) => {
+  const scripts = new UncachedScripts(() => false);
+  scripts.afterApply(scripts.beforeSend(evaluate('a', 'x')), { kind: 'values', values: [reply] });
+  expect(scripts.has('a')).toBe(isKept);
+});
+
+it('pauses a pipeline only behind a command that was given a source', () => {
+  const server = {
+    gateway: { admit: (command: unknown) => ({ refused: null, command }) },
+    scriptWindow: new ScriptWindow(),
+    uncachedScripts: new UncachedScripts(() => false),
+  };
+  const call = { connection: { server, batcher: { tryAdd: () => false }, submit() {} }, weigh: vi.fn() };
+  const steps = [evaluate('a', 'x'), evaluate('a'), evaluate('b')];
+  send(call as never, { op: 'transaction', conditions: [], steps }, () => null);
+  expect(call.weigh).not.toHaveBeenCalled();
+  send(call as never, evaluate('a'), () => null);
+  expect(call.weigh).toHaveBeenCalledWith(OVER_LIMIT_BYTES);
 });

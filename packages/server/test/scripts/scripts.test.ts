@@ -188,3 +188,11 @@ it.for([
     ]),
   ).toEqual([':41', '+OK', expect.stringContaining('NOSCRIPT')]);
 });
+
+it('knows the script of an EVAL with an argument that is too large', async () => {
+  const calls = [
+    ['EVAL', 'return 43', '0', 'x'.repeat(2 ** 22 + 1)],
+    ['EVALSHA', sha1Hex('return 43'), '0'],
+  ];
+  expect(await send(calls)).toEqual([expect.stringContaining('-ERR'), ':43']);
+});

@@ -3,6 +3,8 @@ import type { KvCommand, KvResult, KvStep } from '@smalti/keyspace';
 /** Beyond either limit, the oldest scripts are dropped. */
 const MAX_UNCACHED_SCRIPTS = 500;
 const MAX_UNCACHED_BYTES = 8 * 1024 * 1024;
+/** Any other error comes from a valid script, which a group without free memory runs but does not cache. */
+const COMPILE_ERROR_PATTERN = /^-ERR (?:Error compiling script|[\w ]+ shebang)/;
 
 /**
  * Keeps the scripts that this node has received with `EVAL`, until the replicated cache has them. A script enters that cache only with its
@@ -32,12 +34,16 @@ export class UncachedScripts {
     }
   }
 
-  /** Records the scripts and flushes of a command that is about to be sent, and returns it with the sources that the leader may lack. */
+  /**
+   * Records the scripts and flushes of a command that is about to be sent. Returns a copy with the sources that the leader may lack, or
+   * the command itself if it needs none.
+   */
   beforeSend(command: KvCommand): KvCommand {
     if (command.op !== 'transaction') return this.#withSource(command);
     // The first run caches a script for the later steps, which can be thousands.
     const supplied = new Set<string>();
-    return { ...command, steps: command.steps.map((step) => this.#withSource(step, supplied)) };
+    const steps = command.steps.map((step) => this.#withSource(step, supplied));
+    return steps.every((step, at) => step === command.steps[at]) ? command : { ...command, steps };
   }
 
   /** Drops the scripts of an applied command that are cached now, or that do not compile. */
@@ -47,7 +53,7 @@ export class UncachedScripts {
     for (const [at, step] of steps.entries()) {
       if (step.op !== 'eval' || !this.has(step.sha)) continue;
       const own = result.kind === 'results' ? result.results[at] : result;
-      const isInvalid = own?.kind === 'values' && own.values[0]?.startsWith('-ERR');
+      const isInvalid = own?.kind === 'values' && COMPILE_ERROR_PATTERN.test(own.values[0] ?? '');
       if (isInvalid || this.#isCached(step.sha)) this.#delete(step.sha);
     }
   }

@@ -41,7 +41,8 @@ export function send(call: Call, given: KvCommand, render: Render): null | strin
   const verdict = gateway.admit(command);
   if (verdict.refused !== null) return refusalReply(gateway, command, verdict);
   const leaveWindow = hasScript(command) ? scriptWindow.enter() : null;
-  if (leaveWindow !== null && scriptWindow.isFull) call.weigh(OVER_LIMIT_BYTES);
+  // Later requests also wait for a command that was given a script's source. Otherwise each would carry a copy, and overload the handle.
+  if (leaveWindow !== null && (scriptWindow.isFull || command !== given)) call.weigh(OVER_LIMIT_BYTES);
   // A logged `PUBLISH` is not counted, so that a stream of them returns to the direct path.
   const writing = command.op === 'publish' ? 0 : 1;
   const publishing = mayPublish(command) ? writing : 0;
