@@ -13,4 +13,4 @@ export { snapshotSync } from '@smalti/snapshot-sync';
 export { openChunks } from '@smalti/storage-chunks';
 export { openWal } from '@smalti/storage-wal';
 export { wsTransport } from '@smalti/transport-ws';
-export type {} from './types.ts';
+export type {} from './index.ts';

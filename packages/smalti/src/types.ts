@@ -1,14 +1,71 @@
 /*
  * The entry point `smalti/types` has the types that public signatures take from other packages. With the option `declaration`, TypeScript
  * must write an import for each inferred type, and a program can import only from `smalti`. The compiler searches the modules that it has
- * loaded, so every other entry point loads this one.
+ * loaded, so the root loads this module, and the other entry points load the root.
+ *
+ * Each name here is public. Add one only if an exported value needs it, and never a whole package.
  */
 export type { ChildMessage } from '@smalti/auto-sync';
-export type * from '@smalti/core';
+export type {
+  AnyStateMachine,
+  BootNonce,
+  CheckpointArchive,
+  ChunkName,
+  Clock,
+  ClusterId,
+  CommittedLog,
+  Compressor,
+  Cursor,
+  Disk,
+  ErrorCode,
+  GroupId,
+  Hasher,
+  Incarnation,
+  Index,
+  ItemChange,
+  ItemCursor,
+  KeyPosition,
+  LogFields,
+  Logger,
+  LogStore,
+  Manifest,
+  Member,
+  Meter,
+  NetworkId,
+  Outcome,
+  Pacer,
+  PeerId,
+  PluginDescriptor,
+  Preference,
+  Random,
+  Refusal,
+  Scheduler,
+  SnapshotSpan,
+  SnapshotStore,
+  StateSync,
+  SyncProgress,
+  Term,
+  Timer,
+  Transport,
+} from '@smalti/core';
+export type { ClientSessionId, CommandId } from '@smalti/core/client-session';
 export type { KvCommand, KvCondition, KvPlainCommand, KvQuery, KvResult } from '@smalti/keyspace';
 export type { QueueCounters, StringCondition } from '@smalti/keyspace/wire';
 export type { EntryMessage } from '@smalti/log-replay';
-export type * from '@smalti/machine';
+export type {
+  CallsOf,
+  CommandDeclaration,
+  DefinedMachine,
+  InputOf,
+  InputSchema,
+  KeyRange,
+  MachineCommand,
+  MachineQuery,
+  MapDeclaration,
+  QueryDeclaration,
+  ResultOf,
+  StateDeclaration,
+} from '@smalti/machine';
 export type {
   CallerOptions,
   LiveQueriesOf,
@@ -25,7 +82,69 @@ export type {
   TlsOptions,
 } from '@smalti/node';
 export type { LoggerLike, NodePlatform } from '@smalti/platform-node';
-export type * from '@smalti/raft';
+export type {
+  AdminOperation,
+  AdminOperationOptions,
+  Answer,
+  AskOptions,
+  BondStatus,
+  CallOptions,
+  CatchUpEvent,
+  ChangeOptions,
+  CheckpointEvent,
+  CheckpointOwner,
+  CheckpointStatus,
+  Checkpoints,
+  ClockStatus,
+  CommandOptions,
+  CommandOutcome,
+  Consistency,
+  Done,
+  EventOptions,
+  Executed,
+  ExecutedMany,
+  Fed,
+  FoundingStatus,
+  Group,
+  GroupEvent,
+  GroupEventBody,
+  GroupHandle,
+  GroupMemory,
+  GroupQuestions,
+  GroupStatus,
+  GroupTopics,
+  LeaveOptions,
+  Limits,
+  MachineFailureStatus,
+  MachineVersionStatus,
+  MaxAge,
+  MemberChange,
+  MemberStatus,
+  Members,
+  MemoryUse,
+  NewMember,
+  PagingStatus,
+  PendingStatus,
+  Platform,
+  Position,
+  Reached,
+  ReadOptions,
+  ReadyOptions,
+  RefusalStatus,
+  RestoreRecord,
+  Role,
+  RootReport,
+  SessionOptions,
+  SkipOptions,
+  SkippedCommand,
+  SmaltiNode,
+  StallStatus,
+  SyncStatus,
+  SyncTotals,
+  TakenCheckpoint,
+  Timing,
+  When,
+} from '@smalti/raft';
 export type { SnapshotSyncMessage } from '@smalti/snapshot-sync';
 export type { WsTransport } from '@smalti/transport-ws';
 export type { ClientOf, ServiceCluster } from './testing/test-cluster.ts';

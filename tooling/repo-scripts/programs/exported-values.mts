@@ -44,6 +44,7 @@ export const group = [
   partsOf(member.group.checkpoints),
 ] as const;
 export const methods = { ...member.commands, ...member.live, ...member.scheduled, ...member.group };
+export const memberChanges = { ...member.group.members };
 export const clients = [
   partsOf(await connectService<typeof service>('')),
   partsOf(await connectSmalti('', { machine })),

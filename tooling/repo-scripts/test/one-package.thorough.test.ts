@@ -4,16 +4,18 @@ import {
   existsSync,
   mkdirSync,
   mkdtempSync,
+  readdirSync,
   readFileSync,
   realpathSync,
   rmSync,
   symlinkSync,
+  unlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { freePort } from '@smalti/config/free-port';
-import { extractExamples, readComments, readDocuments, TSC } from '@smalti/repo-checks';
+import { type Example, extractExamples, readComments, readDocuments, TSC } from '@smalti/repo-checks';
 import { buildSync } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { bundleApp, installInto } from '../src/runtimes/bundles.ts';
@@ -21,6 +23,7 @@ import { root } from '../src/turbo.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'smalti-one-package-'));
 const project = join(home, 'project');
+const PNPM_STORE = 'node_modules/.pnpm/node_modules';
 const run = (cwd: string, ...args: readonly string[]) =>
   execFileSync(process.execPath, args, { cwd, encoding: 'utf8' }).trim();
 
@@ -75,16 +78,34 @@ it('type-checks under node16, both imported and required', () => {
   expect(run(project, join(root, 'node_modules/typescript/bin/tsc'), ...options, 'a.cts', 'b.mts')).toBe('');
 });
 
-describe('with the settings of tsc --init', { timeout: 180_000 }, () => {
-  const typed = join(home, 'typed');
+/** Installs the separate packages as pnpm does: they can import each other, but the project can import only `smalti`. */
+function installSeparately(into: string): void {
+  const store = join(into, PNPM_STORE);
+  for (const folder of readdirSync(join(root, 'packages'))) {
+    const target = join(store, folder.includes('smalti') ? '' : '@smalti', folder);
+    for (const name of ['package.json', 'dist', 'types']) {
+      const source = join(root, 'packages', folder, name);
+      if (existsSync(source)) cpSync(source, join(target, name), { recursive: true });
+    }
+  }
+  symlinkSync(join(store, 'smalti'), join(into, 'node_modules/smalti'), 'junction');
+}
+
+describe.each([
+  ['bundled', installInto],
+  ['separate', installSeparately],
+])('with %s packages and the settings of tsc --init', { timeout: 180_000 }, (layout, install) => {
+  const typed = join(home, layout);
+  const examples = [...readDocuments(root), ...readComments(root)].flatMap(extractExamples);
+  const needsPackages = ({ code }: Example) => /'(@smalti\/|create-smalti-plugin)/.test(code);
 
   beforeAll(() => {
-    installInto(typed);
+    install(typed);
     for (const folder of ['packages/smalti', 'tooling/repo-checks', 'apps/seats', 'apps/web-service'])
       installLibraries(folder, typed);
     writeFileSync(join(typed, 'package.json'), '{"type":"module"}');
     run(typed, TSC, '--init');
-  });
+  }, 180_000);
 
   /** Compiles the files and folders as one program, and returns the errors. The two added options are those for Node.js. */
   function compile(...include: string[]): string {
@@ -100,16 +121,35 @@ describe('with the settings of tsc --init', { timeout: 180_000 }, () => {
     return stdout + stderr;
   }
 
-  it('compiles the examples that need no other package of Smalti, with all their constants exported', () => {
-    for (const { path, line, code } of [...readDocuments(root), ...readComments(root)].flatMap(
-      extractExamples,
-    )) {
-      if (/'(@smalti\/|create-smalti-plugin)/.test(code)) continue;
-      const exported = code.replaceAll(/^(?=const |function |async function |class )/gm, 'export ');
-      writeFileSync(join(typed, `example-${path.replaceAll('/', '-')}-${line}.ts`), exported);
-    }
-    expect(compile('example-*.ts')).toBe('');
+  /** Writes an example into the project with all its constants exported, and returns the name of the file. */
+  function writeExample({ path, line, code }: Example): string {
+    const file = `example-${path.replaceAll('/', '-')}-${line}.ts`;
+    writeFileSync(
+      join(typed, file),
+      code.replaceAll(/^(?=const |function |async function |class )/gm, 'export '),
+    );
+    return file;
+  }
+
+  it('compiles the examples that need no other package of Smalti', () => {
+    expect(compile(...examples.filter((each) => !needsPackages(each)).map(writeExample))).toBe('');
   });
+
+  it.runIf(layout === 'separate')(
+    'compiles the other examples, once their packages are installed',
+    ({ onTestFinished }) => {
+      for (const name of ['@smalti', 'create-smalti-plugin']) {
+        symlinkSync(join(typed, PNPM_STORE, name), join(typed, 'node_modules', name), 'junction');
+        onTestFinished(() => unlinkSync(join(typed, 'node_modules', name)));
+      }
+      installLibraries('tooling/docs-examples', typed);
+      const paths = ['src', 'test/library.test.ts', 'test/local-transport.test.ts'].map(
+        (each) => `tooling/docs-examples/${each}`,
+      );
+      for (const path of paths) cpSync(join(root, path), join(typed, path), { recursive: true });
+      expect(compile(...paths, ...examples.filter(needsPackages).map(writeExample))).toBe('');
+    },
+  );
 
   it('compiles the apps, and exports of every kind of value', () => {
     const paths = [
