@@ -492,7 +492,7 @@ export class ClientCalls {
 
 /**
  * Returns true if the error is the result of the write's log entry: a rejection, a skip, an unreadable result, or a fill. The sequence
- * number is then used, and a second request could find that later results have evicted this one. A refusal before the log can have the same
+ * number is then used, and a second request could find that later results have evicted this one. A refusal by the handle can have the same
  * code, but has no `details.refused`.
  */
 function isLoggedFailure({ code, outcome, details }: SmaltiError): boolean {
