@@ -46,7 +46,7 @@ export class SessionBarriers {
       return false;
     }
     const isHeld =
-      /* mark: other-session-waits */ barrier.held.length > 0 || barrier.session !== barrierKeyOf(request);
+      barrier.held.length > 0 || /* mark: other-session-waits */ barrier.session !== barrierKeyOf(request);
     if (isHeld) barrier.held.push(request);
     else barrier.ahead += 1;
     return isHeld;

@@ -213,7 +213,7 @@ export const BUGS: readonly Bug[] = [
     {
       'other-session-overtakes': {
         what: "A handle's command in another session overtakes its slow script",
-        marks: { 'other-session-waits': 'false' },
+        marks: { 'other-session-waits': 'barrierKeyOf(request)' },
       },
     },
   ),
