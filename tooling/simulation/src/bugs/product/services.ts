@@ -159,7 +159,7 @@ export const SERVICE_BUGS: readonly Bug[] = [
     },
     'install-marks-no-query': {
       what: 'Live queries do not run again when a snapshot replaces the state',
-      seed: 22,
+      seed: 33,
       marks: { 'install-marks-all': 'undefined' },
     },
   }),
@@ -169,7 +169,7 @@ export const SERVICE_BUGS: readonly Bug[] = [
     {
       'live-query-goes-back': {
         what: "A client's live query resumes with an outdated result on a node that lags behind",
-        seed: 5,
+        seed: 30,
         marks: { 'live-barrier': "'weak'" },
         also: [
           { file: LINK_FILE, find: 'seen: this.seen', replace: 'seen: 0' },
