@@ -71,6 +71,8 @@ const DEFAULT_RUN_TESTS = [
 
 /** A node is stalled after five seconds. A hand-over and the client's move follow. */
 const GRACE_MS = 10_000;
+/** On the slowest hosts, each disk call and each hop waits for turns, so a write behind several syncs outlasts the default timeout. */
+const SLOWEST_HOST_WRITE_MS = 15_000;
 const MAX_ELECTIONS = 3;
 /** If every leader has to step down to fetch chunks as a follower, or no vote arrives in time, the nodes take turns, at most every 15 seconds. */
 const MAX_TURNS = 60;
@@ -94,7 +96,10 @@ it.each(TESTS.filter(([title]) => THOROUGH || DEFAULT_RUN_TESTS.includes(title))
   { timeout: 300_000 },
   async (_, { fault, victim, paging, effect, report }) => {
     const isPaged = paging === 'paged';
-    const { during, after } = await runFault({ fault, victim, isPaged, seed: FIRST_SEED });
+    const isSlowest = fault === 'syncs are slow and the event loop is busy';
+    const writeTimeoutMs = isSlowest ? SLOWEST_HOST_WRITE_MS : undefined;
+    const maxOutageMs = writeTimeoutMs ?? GRACE_MS;
+    const { during, after } = await runFault({ fault, victim, isPaged, writeTimeoutMs, seed: FIRST_SEED });
     const hasHealthyMajority = MINORITY.includes(victim);
 
     // Once two of three nodes have stopped, nothing commits, and the third may have nothing left to read.
@@ -125,8 +130,8 @@ it.each(TESTS.filter(([title]) => THOROUGH || DEFAULT_RUN_TESTS.includes(title))
     expect.soft(during.elections, 'elections').toBeLessThanOrEqual(maxElections);
 
     if (hasHealthyMajority || effect === 'none') {
-      expect.soft(during.bystanderOutageMs, "the bystander's longest outage").toBeLessThan(GRACE_MS);
-      expect.soft(during.clientOutageMs, "the client's longest outage").toBeLessThan(GRACE_MS);
+      expect.soft(during.bystanderOutageMs, "the bystander's longest outage").toBeLessThan(maxOutageMs);
+      expect.soft(during.clientOutageMs, "the client's longest outage").toBeLessThan(maxOutageMs);
       expect.soft(after.failedWrites, 'writes that failed').toBe(0);
       if (!isPaged) {
         expect.soft(during.longestWatchDelayMs, "the watch's longest delay").toBeLessThan(GRACE_MS);
@@ -136,7 +141,9 @@ it.each(TESTS.filter(([title]) => THOROUGH || DEFAULT_RUN_TESTS.includes(title))
     if (hasHealthyMajority)
       expect.soft(during.clientUsedVictim, 'the client uses the victim').toBe(effect === 'none');
     const isTurnedAway = !hasHealthyMajority && (effect === 'no state' || effect === 'documented stop');
-    if (!isTurnedAway && !takeTurns)
+    // A client takes an overdue renewal of its lock to another node.
+    const hasLateRenewals = isSlowest && !isPaged;
+    if (!isTurnedAway && !takeTurns && !hasLateRenewals)
       expect.soft(during.clientNodes, 'the nodes that the client uses').toHaveLength(1);
 
     expect

@@ -15,7 +15,7 @@ export const pagedMachine = defineMachine({
 });
 
 interface PagedApi {
-  readonly commands: { set(row: [string, string]): Promise<unknown> };
+  readonly commands: { set(row: [string, string], options: object): Promise<unknown> };
   readonly queries: { keys(): Promise<string[]> };
 }
 
@@ -78,22 +78,22 @@ export class LoadedClient {
   }
 
   /** Writes until `isWriting` is false. */
-  keepWriting(): void {
+  keepWriting(options: { readonly timeoutMs?: number } = {}): void {
     if (!this.isWriting) return;
     // With two entries in one batch, a node whose log window holds one entry has to read its log.
-    this.#write();
-    this.#write();
-    this.#client.host.process.post(WRITE_EVERY_MS, 'write', () => this.keepWriting());
+    this.#write(options);
+    this.#write(options);
+    this.#client.host.process.post(WRITE_EVERY_MS, 'write', () => this.keepWriting(options));
   }
 
-  #write(): void {
+  #write(options: { readonly timeoutMs?: number }): void {
     // The prefix scatters the keys, so that a paged node has to read chunks that are not cached.
     const key = `${(this.writes.length * 37) % 100} ${this.#client.id} ${this.writes.length}`;
     const write = { key, startedAt: this.#sim.now, ackedAt: Number.POSITIVE_INFINITY };
     this.writes.push(write);
     const call = this.#isPaged
-      ? (this.#api as PagedApi).commands.set([key, VALUE])
-      : (this.#api as SmaltiClient).map('rows').set(key, VALUE);
+      ? (this.#api as PagedApi).commands.set([key, VALUE], options)
+      : (this.#api as SmaltiClient).map('rows').set(key, VALUE, options);
     const acknowledge = (): void => {
       write.ackedAt = this.#sim.now;
     };

@@ -10,6 +10,8 @@ const CHECKPOINT_ONSET_MS = 180_000;
 /** Any other fault must show after the next write and the verdict, or after one relapse if the disk is merely slow. */
 const ONSET_MS = 30_000;
 const HEALING_MS = 90_000;
+/** After abandoned checkpoints, the leader backs off for up to `abandonMs`. The log stays uncompacted until then, which the nodes report. */
+const MAX_CHECKPOINT_BACKOFF_MS = 600_000;
 /** This is out of step with the load and with the nodes' timers. */
 const SAMPLE_EVERY_MS = 1_700;
 
@@ -27,6 +29,8 @@ export interface Scenario {
   readonly seed: number;
   /** If true, the leader is killed halfway through the fault, and stays down until its end. */
   readonly killsLeader?: boolean;
+  /** The timeout of the clients' writes, if it is not the default. */
+  readonly writeTimeoutMs?: number | undefined;
 }
 
 /** Runs one fault from its start until the cluster has had time to heal, and returns what was observed. It judges nothing. */
@@ -83,8 +87,9 @@ class FaultRun {
     // A lock's TTL must cover two writes, and the write that begins a log segment takes several syncs.
     const lockOptions = fault.startsWith('syncs are slow') ? { ttlMs: 30_000 } : {};
     if (!isPaged) await this.#victimClient.lockAndWatch(lockOptions);
-    this.#victimClient.keepWriting();
-    this.#healthyClient.keepWriting();
+    const { writeTimeoutMs: timeoutMs } = this.#scenario;
+    for (const client of [this.#victimClient, this.#healthyClient])
+      client.keepWriting(timeoutMs === undefined ? {} : { timeoutMs });
     await this.#sleep(WARM_UP_MS + this.#sim.random.between(0, 10_000));
   }
 
@@ -153,7 +158,10 @@ class FaultRun {
       node.crash();
       await this.#boot(node);
     }
-    await this.#sleep(HEALING_MS);
+    const { fault, isPaged } = this.#scenario;
+    const backsOff =
+      fault === 'the checkpoint store fails its reads' && !isPaged && this.#victims.length === nodes.length;
+    await this.#sleep(HEALING_MS + (backsOff ? MAX_CHECKPOINT_BACKOFF_MS : 0));
     client.isWriting = this.#healthyClient.isWriting = false;
     await this.#sleep(10_000);
     const keys = this.#ackedWrites.map(({ key }) => key);
