@@ -1,7 +1,7 @@
 import { HIDDEN_PREFIX } from '../handler-table.ts';
 import type { ServiceCall } from './codecs.ts';
 
-/** A run of at least this many milliseconds is costly. Only such a run creates a record, which also bounds their number. */
+/** A run of at least this many milliseconds is costly. Only such a run leaves a lasting record, which also bounds their number. */
 const COSTLY_MS = 1;
 
 /** Tells apart the calls that have no caller: a client session, a connection or a handle. */
@@ -70,8 +70,15 @@ class HandlerFlows<Item> {
   /** The other flows. They wait for a pause only if the last of them ran long, because the handler may have become slow for everybody. */
   readonly short: Lane<Item> = { flows: new Set(), waitsForPause: false, lastTurn: 0 };
   readonly bySource = new Map<Source, Flow<Item>>();
-  /** The sources without a costly run share this flow. Otherwise each new connection would go first. */
-  readonly newcomers = new Flow(this.short);
+  /** True if the last run of a source without a costly record was costly. All such sources then take turns, or each new connection would go first. */
+  isCostlyForNewSources = false;
+
+  /** Returns the flow of a source, and creates it if necessary. */
+  flowOf(source: Source): Flow<Item> {
+    const flow = this.bySource.get(source) ?? new Flow(this.short);
+    this.bySource.set(source, flow);
+    return flow;
+  }
 }
 
 /** A call that waits in {@link Flows}. */
@@ -146,8 +153,13 @@ export class Flows<Item> {
 
   /** Returns null for a quick call, and otherwise how long the call must wait for a pause. */
   waitMs(call: ServiceCall, source: Source): number | null {
-    const flow = this.#flowOf(call, source);
-    return flow && this.#waitMsOf(flow.lane);
+    const handler = this.#handlers.get(call.name);
+    if (handler === undefined) return null;
+    const flow = handler.bySource.get(call.caller || source);
+    const lane = flow?.lane ?? handler.short;
+    const isCostly = flow?.isCostly || (lane === handler.short && handler.isCostlyForNewSources);
+    const waitMs = this.#waitMsOf(lane);
+    return (isCostly || waitMs > 0) && !this.#deps.isBarred(call) ? waitMs : null;
   }
 
   /** Returns the time until a queued call may run, or infinity if there is none. */
@@ -158,9 +170,9 @@ export class Flows<Item> {
   /** Lists the quick calls, in arrival order. */
   *quick(): Generator<Item> {
     for (const waiter of this.#quick) {
-      const flow = this.#flowOf(waiter.call, waiter.source);
-      if (flow === null) yield waiter.item;
-      else waiter.moveTo(flow);
+      const { item, call, source } = waiter;
+      if (this.waitMs(call, source) === null) yield item;
+      else waiter.moveTo((this.#handlers.get(call.name) as HandlerFlows<Item>).flowOf(call.caller || source));
     }
   }
 
@@ -168,12 +180,7 @@ export class Flows<Item> {
   *due(): Generator<Item> {
     const lanes = this.#busyLanes().filter((lane) => this.#waitMsOf(lane) === 0);
     for (const lane of lanes.sort((a, b) => a.lastTurn - b.lastTurn))
-      for (const flow of lane.flows)
-        for (const waiter of flow.waiters) {
-          const current = this.#flowOf(waiter.call, waiter.source) ?? flow;
-          if (current === flow) yield waiter.item;
-          else waiter.moveTo(current);
-        }
+      for (const flow of lane.flows) for (const waiter of flow.waiters) yield waiter.item;
   }
 
   all(): Item[] {
@@ -183,7 +190,10 @@ export class Flows<Item> {
     return [...costly, ...this.#quick].map(({ item }) => item);
   }
 
-  /** Records a run, which ends the turn of its flow. `isLong` is true if the run is to blame for a long block. */
+  /**
+   * Records a run. Only a costly one ends a turn, or the quick calls of a busy handler would keep its waiting calls at the back.
+   * @param isLong true if the run is to blame for a long block.
+   */
   record({ name, caller }: ServiceCall, source: Source, ms: number, isLong: boolean, now: number): void {
     const isCostly = isLong || ms >= COSTLY_MS;
     // A call that runs no handler of the user never waits for a turn.
@@ -191,22 +201,23 @@ export class Flows<Item> {
       this.#handlers.set(name, new HandlerFlows());
     const handler = this.#handlers.get(name);
     if (handler === undefined) return;
-    const { short, long, bySource, newcomers } = handler;
-    let flow = bySource.get(caller || source);
-    (flow?.lane ?? short).lastTurn = ++this.#turnCount;
+    const { short, long, bySource } = handler;
+    const flow = isCostly ? handler.flowOf(caller || source) : bySource.get(caller || source);
     if (flow?.lane !== long) {
       short.waitsForPause = isLong;
-      if (!flow?.isCostly) endTurn(newcomers, short, isCostly, now);
+      if (!flow?.isCostly) handler.isCostlyForNewSources = isCostly;
     }
-    if (flow === undefined) {
-      if (!isCostly) return;
-      flow = new Flow(short);
-      bySource.set(caller || source, flow);
+    if (flow === undefined) return;
+    flow.isCostly = isCostly;
+    if (isCostly) {
+      flow.costlyAt = now;
+      flow.lane.lastTurn = ++this.#turnCount;
     }
     if (isLong) flow.longAt = now;
     if (isLong && long.flows.size === 0) long.lastTurn = ++this.#turnCount;
     // A flow that mixes quick and long inputs stays in the long lane, so that it does not hold up the short lane again and again.
-    endTurn(flow, now - flow.longAt < this.#deps.recordMs ? long : short, isCostly, now);
+    const lane = now - flow.longAt < this.#deps.recordMs ? long : short;
+    if (isCostly || lane !== flow.lane) moveToEnd(flow, lane);
   }
 
   /** Classifies the waiting calls of a flow again, because some of them are now barred, and fail without a turn. */
@@ -221,20 +232,10 @@ export class Flows<Item> {
     if (now - this.#sweptAt < recordMs / 10) return;
     this.#sweptAt = now;
     const isExpired = ({ waiters, costlyAt }: Flow<Item>) => waiters.size === 0 && now - costlyAt > recordMs;
-    for (const [name, { bySource, newcomers }] of this.#handlers) {
+    for (const [name, { bySource }] of this.#handlers) {
       for (const [source, flow] of bySource) if (isExpired(flow)) bySource.delete(source);
-      if (bySource.size === 0 && isExpired(newcomers)) this.#handlers.delete(name);
+      if (bySource.size === 0) this.#handlers.delete(name);
     }
-  }
-
-  /** Returns null for a quick call. */
-  #flowOf(call: ServiceCall, source: Source): Flow<Item> | null {
-    const handler = this.#handlers.get(call.name);
-    if (handler === undefined) return null;
-    const own = handler.bySource.get(call.caller || source);
-    const flow = own?.isCostly || own?.lane === handler.long ? own : handler.newcomers;
-    const takesTurns = flow.isCostly || this.#waitMsOf(flow.lane) > 0;
-    return takesTurns && !this.#deps.isBarred(call) ? flow : null;
   }
 
   #waitMsOf(lane: Lane<Item>): number {
@@ -248,10 +249,7 @@ export class Flows<Item> {
   }
 }
 
-/** Moves a flow that has run to the end of a lane. */
-function endTurn<Item>(flow: Flow<Item>, lane: Lane<Item>, isCostly: boolean, now: number): void {
-  flow.isCostly = isCostly;
-  if (isCostly) flow.costlyAt = now;
+function moveToEnd<Item>(flow: Flow<Item>, lane: Lane<Item>): void {
   if (flow.waiters.size > 0) {
     flow.lane.flows.delete(flow);
     lane.flows.add(flow);
