@@ -56,7 +56,8 @@ async function checkWaits(cluster: Cluster, app: App, isOver: () => boolean): Pr
   const [api, { options }] = [apiOf(app), identityOf(cluster, app)];
   while (!isOver() && app.isOpen) {
     const [since, kind] = [world.sim.now, world.random.pick(['commands', 'queries'] as const)];
-    await app.attempt(api[kind].ping(undefined, options));
+    if ((await app.attempt(api[kind].ping(undefined, options))) === undefined && app.isOpen)
+      world.fail('slow-calls-take-turns', `one of the ${kind} of ${app.id} has failed`);
     const ms = Math.round(world.sim.now - since);
     if (ms > maxMs)
       world.fail(
