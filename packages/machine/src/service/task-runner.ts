@@ -9,7 +9,7 @@ import { encodeTaskCall, type TaskCall } from './task-calls.ts';
 import { MAX_ERROR_LENGTH, type PendingTask, type Task, type TaskRef, type Tasks } from './tasks.ts';
 
 const MAX_FIRINGS = 256;
-/** Commands fire in the order of their times. After this long, a batch holds up only the commands whose names it is still firing. */
+/** Commands fire in the order of their times. After this long, other commands overtake the one that holds up its batch. */
 const MAX_BATCH_WAIT_MS = 1000;
 const MAX_RUNS_PER_ACTION = 16;
 /** A command fails once this many leaders have stopped during its claim. */
@@ -44,7 +44,8 @@ export class TaskRunner {
   /** The id of the suspect action that is in flight. */
   #suspectId: string | null = null;
   #isFiring = false;
-  readonly #firingNames = new Set<string>();
+  /** The client sessions of the batches that have exceeded {@link MAX_BATCH_WAIT_MS}, by the name of the command that held up each. */
+  readonly #slowBatches = new Map<string, number>();
   /** The previous leader may have fired the first batch, and one of its commands may have ended that process. */
   #isFirstBatch = true;
   /** Counts the generations of tasks that have started at one reading of the clock. `index` was applied when the last one started. */
@@ -114,7 +115,7 @@ export class TaskRunner {
       });
     if (!this.#isFiring) {
       const due = [...this.#table.commands]
-        .filter(([name]) => !this.#firingNames.has(name))
+        .filter(([name]) => !this.#slowBatches.has(name))
         .flatMap(([name, { since }]) => readDue(name, MAX_FIRINGS, since));
       if (due.length === 0) this.#isFirstBatch = false;
       else this.#track(() => this.#fireBatch(due.sort((a, b) => a.nextAt - b.nextAt).slice(0, MAX_FIRINGS)));
@@ -128,7 +129,7 @@ export class TaskRunner {
     for (const task of dueActions) if (this.#freeRuns(task.name) > 0) this.#startAction(task);
     if (isChainHeld) nextAt = Math.min(nextAt, now + MAX_SLEEP_MS);
     if (Number.isFinite(nextAt)) this.#pollAfter(Math.min(Math.ceil(nextAt - now), MAX_SLEEP_MS));
-    const isBusy = this.#isFiring || this.#firingNames.size > 0 || this.#running.size > 0;
+    const isBusy = this.#isFiring || this.#slowBatches.size > 0 || this.#running.size > 0;
     if (!isBusy && !isChainHeld) this.#chain = null;
     this.nextAt = isBusy ? 0 : nextAt;
     if (!isBusy) this.#leadership.onIdle?.(nextAt);
@@ -199,23 +200,36 @@ export class TaskRunner {
     }
   }
 
-  /** Resolves when all tasks have been fired, or after {@link MAX_BATCH_WAIT_MS}. */
+  /**
+   * Resolves when all tasks have been fired, or after {@link MAX_BATCH_WAIT_MS}. The next batch then fires the tasks of other commands
+   * again, in another session. Only the first firing finds its task.
+   */
   #fireTogether(tasks: readonly TaskRef[]): Promise<void> {
-    const firings = tasks.map((task) => this.#fire(task));
+    const [session, unsettled] = [this.#freeSession(), new Set(tasks)];
+    const settled = Promise.allSettled(
+      tasks.map((task) => this.#fire(task).finally(() => unsettled.delete(task))),
+    );
     return new Promise((resolve) => {
       const timer = this.#runs.host.clock.setTimer(MAX_BATCH_WAIT_MS, () => {
-        for (const name of new Set(tasks.map((task) => task.name))) {
-          const settled = Promise.allSettled(firings.filter((_, at) => tasks[at]?.name === name));
-          this.#firingNames.add(name);
-          this.#track(() => settled.then(() => void this.#firingNames.delete(name)));
-        }
+        const [slow] = unsettled;
+        if (slow === undefined) return;
+        this.#slowBatches.set(slow.name, session);
+        this.#track(() => settled.then(() => void this.#slowBatches.delete(slow.name)));
         resolve();
       });
-      void Promise.allSettled(firings).then(() => {
+      void settled.then(() => {
         timer.cancel();
         resolve();
       });
     });
+  }
+
+  /** Returns the first session for firings that no slow batch occupies. */
+  #freeSession(): number {
+    const occupied = [...this.#slowBatches.values()];
+    let session = 1;
+    while (occupied.includes(session)) session += 1;
+    return session;
   }
 
   async #fire(task: TaskRef): Promise<void> {
@@ -344,8 +358,8 @@ export class TaskRunner {
   }
 
   async #send(...call: TaskCall): Promise<boolean> {
-    // A slow command parks its session, in which no claim and no other command may wait.
-    const session = call[0] === '@fire' ? call[1].name : '';
+    // A slow command parks its session, in which no claim and no result may wait.
+    const session = call[0] === '@fire' ? this.#freeSession() : 0;
     return (await this.#leadership.execute(encodeTaskCall(...call), session)).result === true;
   }
 

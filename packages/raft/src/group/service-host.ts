@@ -62,7 +62,7 @@ export class ServiceLeadership {
     if (driver === null) return;
     this.#current = { term: driver.term, controller: new AbortController() };
     const { signal } = this.#current.controller;
-    const handles = new Map<string, Handle<unknown, unknown, unknown>>();
+    const handles = new Map<number, Handle<unknown, unknown, unknown>>();
     signal.addEventListener('abort', () => {
       for (const handle of handles.values()) void handle.close();
     });

@@ -203,6 +203,24 @@ describe('slow commands', () => {
     expect(new Set(await sim.complete(Promise.all(calls)))).toEqual(new Set(['ok', 'not-run']));
   });
 
+  it('that are scheduled keep the order of their times across names', async () => {
+    const { sim, leader, runs, service } = await start();
+    const plan = (...input: [string, string, number]) => leader.group.execute(service.command('plan', input));
+    await sim.complete(Promise.all([...times(3, (i) => plan('a', `open ${i}`, 30)), plan('b', 'close', 0)]));
+    await sim.runFor(500);
+    expect(runs.indexOf('close')).toBe(3);
+  });
+
+  it('that are scheduled hold up the rest of their batch only briefly, and it runs once', async () => {
+    const { sim, leader, runs, service } = await start();
+    const plan = (...input: [string, string, number]) => leader.group.execute(service.command('plan', input));
+    await sim.complete(Promise.all([...times(8, (i) => plan('a', `${i}`, 200)), plan('b', 'other', 0)]));
+    await sim.runFor(1_500);
+    expect(runs).toContain('other');
+    await sim.runFor(6_000);
+    expect(runs).toHaveLength(9);
+  });
+
   it.each(['b', 'act'])('that are scheduled do not hold up the task %s', async (name) => {
     const { sim, leader, runs, service } = await start();
     const plan = (...input: [string, string, number]) => leader.group.execute(service.command('plan', input));
@@ -213,6 +231,47 @@ describe('slow commands', () => {
     expect(runs).toContain('other');
     await sim.runFor(25_000);
     expect(runs).toHaveLength(31);
+  });
+});
+
+describe.each(['command', 'query'] as const)('the turn of a %s', (kind) => {
+  /** Each caller has its own handle. `repeat` sends the next call when the last one has settled. */
+  async function startCallers() {
+    const { sim, leader, runs, command, query } = await start();
+    const connect = (name: Name, label: string) => {
+      const handle = leader.group.handle();
+      const send = (ms: number): Promise<unknown> =>
+        kind === 'command'
+          ? handle.execute(command(name, label, ms), PATIENT)
+          : handle.query(query(name, label, ms), 'weak');
+      const repeat = async (count: number, ms: number) => {
+        for (let i = 0; i < count; i++) await send(ms);
+      };
+      return { send, repeat };
+    };
+    return { sim, runs, connect };
+  }
+
+  it('is not lost to the quick calls of its handler', async () => {
+    const { sim, runs, connect } = await startCallers();
+    const [greedy, unlucky, quick] = [connect('a', 'greedy'), connect('b', 'unlucky'), connect('b', 'quick')];
+    await sim.complete(Promise.all([unlucky.send(2), greedy.send(30), quick.send(0)]));
+    await sim.complete(
+      Promise.all([
+        ...times(20, () => greedy.send(30)),
+        unlucky.send(0),
+        ...times(300, () => quick.send(0.9)),
+      ]),
+    );
+    expect(
+      runs.slice(0, runs.lastIndexOf('unlucky')).filter((label) => label === 'greedy').length,
+    ).toBeLessThan(5);
+  });
+
+  it('of a new caller comes before the next turns of the busy ones', async () => {
+    const { sim, runs, connect } = await startCallers();
+    await sim.complete(Promise.all(times(10, (i) => connect('a', `${i}`).repeat(3, 30))));
+    expect(runs.slice(0, 10)).toEqual(times(10, String));
   });
 });
 

@@ -129,7 +129,7 @@ export interface Leadership {
   /** Returns the group time. */
   time(): number;
   /** Commands with the same `session` share a client session, and so wait for each other. */
-  execute(command: unknown, session: string): Promise<{ readonly result: unknown }>;
+  execute(command: unknown, session: number): Promise<{ readonly result: unknown }>;
   /** Receives {@link TaskHooks.nextTaskAt} whenever no task is due or in flight. */
   onIdle?(nextAt: number): void;
 }
