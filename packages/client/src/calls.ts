@@ -1,9 +1,9 @@
 import { type CallOptions, continuous, Notifier } from '@smalti/collections/backend';
-import { type Clock, type Outcome, onAbort, type Random, SmaltiError, type Timer } from '@smalti/core';
+import { type Clock, type Outcome, onAbort, SmaltiError, type Timer } from '@smalti/core';
 import { SESSION_IDLE_MS } from '@smalti/core/client-session';
 import { abortedError, DEFAULT_CALL_TIMEOUT_MS, InFlightMap } from '@smalti/core/internal';
 import { Fifo, type KvCommand, type KvQuery, overlaps } from '@smalti/keyspace/wire';
-import { CrashBackoff, type Disconnection } from './crash-backoff.ts';
+import type { CrashBackoff } from './crash-backoff.ts';
 import type { Link } from './link.ts';
 import { type Answer, type OutgoingRequest, type Reply, toError } from './protocol/frames.ts';
 import { FRAME_BYTES, MAX_CALLS_PER_LANE, MAX_LANE_BYTES } from './protocol/limits.ts';
@@ -26,6 +26,8 @@ const MAX_RENEWAL_OVERDUE_SHARE = 2 / 3;
 const MIN_RENEWAL_WAIT_MS = 100;
 /** A write of this size can hold up a renewal on a slow line. */
 const LARGE_WRITE_BYTES = 32 * 1024;
+/** Later calls wait this long for a withheld linearizable query, which covers the backoff of three lost nodes. */
+const MAX_ORDER_WAIT_MS = 3_500;
 const WITHHELD_NOTE =
   '; the query was withheld, because several nodes were lost while it ran: check in their logs whether it crashes them';
 
@@ -77,8 +79,6 @@ interface Call {
   appliedAt: number;
   /** For a resent read: the writes that were called after the read, and whose effects the read must not see. */
   readonly rivals: Call[];
-  /** Null until a custom query has lost a connection. */
-  backoff: CrashBackoff | null;
 }
 
 class Lane {
@@ -106,7 +106,7 @@ interface Session {
 export interface CallsDeps {
   readonly link: Link;
   readonly clock: Clock;
-  readonly random: Random;
+  readonly backoff: CrashBackoff;
   readonly nextId: () => number;
   /** Returns true if every `mirror()` copy has applied the log up to this index. */
   readonly isMirrored: (index: number) => boolean;
@@ -136,7 +136,9 @@ export class Calls {
   };
   /** The calls in flight, in the order in which they were first sent. */
   readonly #sent = new InFlightMap<number, Call>();
-  /** The queries in `#sent` that wait for their backoff, each with the value that `#writeCount` had when the wait began. */
+  /** The calls in `#sent` that have yet to be resent, in order, on this connection. */
+  readonly #resends = new Set<Call>();
+  /** The queries in `#sent` that later calls may overtake during their backoff, each with the value that `#writeCount` had when the wait began. */
   readonly #withheld = new Map<Call, number>();
   /** Counts the writes that were sent, without their repetitions. */
   #writeCount = 0;
@@ -229,7 +231,6 @@ export class Calls {
         sequence: 0,
         appliedAt: Number.POSITIVE_INFINITY,
         rivals: [],
-        backoff: null,
       };
       if (link.endReason !== undefined) throw linkEndedError(link.endReason, call);
       if (signal?.aborted) throw abortError(call);
@@ -267,24 +268,25 @@ export class Calls {
   connected(): void {
     if (this.#session !== null) this.#deps.link.send({ resumeSession: this.#session.secret });
     for (const call of this.#sent.values())
-      if (call.lane !== this.#renewalLane && !this.#withheld.has(call)) this.#transmit(call, false);
+      if (call.lane !== this.#renewalLane && !this.#withheld.has(call)) this.#resends.add(call);
+    this.#resendDue();
     this.pump();
   }
 
-  disconnected(how: Disconnection): void {
+  disconnected(isAbrupt: boolean): void {
+    const lost: Uint8Array[] = [];
     this.#sessionRequestId = 0;
     for (const call of [...this.#sent.values()].reverse()) {
-      const { kind } = call.spec;
+      const { kind, payload } = call.spec;
+      const wasSent = !this.#resends.delete(call) && !this.#withheld.has(call);
+      if (isAbrupt && wasSent && isCustomQuery(call.spec)) lost.push(payload);
       if (kind === 'write') this.#addConflictingWrite(call);
       else if (call.isSettled || kind === 'page' || kind === 'publish') {
         this.#fail(call, kind === 'publish' ? lostPublishError() : lostPagesError());
         this.#removeFromFlight(call);
-      } else if (isCustomQuery(call.spec) && !this.#withheld.has(call)) {
-        call.backoff ??= new CrashBackoff(this.#deps);
-        call.backoff.disconnected(how);
-        if (call.backoff.isWithheld) this.#withheld.set(call, this.#writeCount);
       }
     }
+    this.#deps.backoff.disconnected(lost);
     for (const call of this.#pending.values())
       if (call.spec.kind === 'page') this.#fail(call, lostPagesError());
   }
@@ -298,6 +300,7 @@ export class Calls {
     }
     const call = this.#sent.get(id);
     if (call === undefined) return false;
+    if (isCustomQuery(call.spec)) this.#deps.backoff.reset(call.spec.payload);
     if (failure?.code === 'SESSION_UNKNOWN') this.#loseSession(failure.message);
     if (failure != null) {
       this.#failWithNodeError(call, toError(failure));
@@ -325,7 +328,7 @@ export class Calls {
     this.#sendWaiting(this.#ticketLane);
   }
 
-  /** Ends the calls whose default timeout has passed, and resends the queries whose backoff has. */
+  /** Ends the calls whose default timeout has passed, and sends the queries whose backoff has ended. */
   tick(): void {
     const now = this.#deps.clock.now();
     for (const call of this.#pending.values()) {
@@ -333,19 +336,43 @@ export class Calls {
       const since = this.#withheld.has(call) ? call.calledAt : Math.max(call.calledAt, call.lane.progressAt);
       if (call.timeoutMs === undefined && now >= defaultDeadline(this.#deps.link, since)) this.#expire(call);
     }
-    if (this.#withheld.size > 0) this.#releaseWithheld();
+    this.#deps.backoff.sweep();
+    this.#resendDue();
+    // A query must follow the earlier writes.
+    if (this.#resends.size === 0) this.#releaseWithheld();
+    this.#sendWaiting(this.#orderedLane);
+    this.#sendWaiting(this.#weakReadLane);
+  }
+
+  #resendDue(): void {
+    let isBlocked = false;
+    for (const call of this.#resends) {
+      isBlocked ||= this.#blocksLane(call);
+      if (isBlocked && call.lane === this.#orderedLane) continue;
+      this.#resends.delete(call);
+      this.#transmit(call, false);
+    }
+  }
+
+  #backoffMs({ spec }: Call): number {
+    return isCustomQuery(spec) ? this.#deps.backoff.waitMs(spec.payload) : 0;
+  }
+
+  /** Returns true for a linearizable query whose backoff ends so soon that the later calls wait for it. */
+  #blocksLane(call: Call): boolean {
+    const waitMs = call.spec.kind === 'strong' && !call.isSettled ? this.#backoffMs(call) : 0;
+    return waitMs > 0 && waitMs <= MAX_ORDER_WAIT_MS;
   }
 
   #releaseWithheld(): void {
     for (const [call, writeCount] of this.#withheld) {
-      if (!call.isSettled && call.backoff?.isWithheld) continue;
-      // Later writes do not wait for a withheld query, which must not see them.
+      if (!call.isSettled && this.#backoffMs(call) > 0) continue;
+      // The query must not see the writes that have overtaken it.
       if (call.spec.kind === 'strong' && writeCount < this.#writeCount) this.#fail(call, overtakenError());
       this.#withheld.delete(call);
       if (call.isSettled) this.#removeFromFlight(call);
       else this.#transmit(call, false);
     }
-    this.pump();
   }
 
   end(reason: SmaltiError): void {
@@ -370,6 +397,7 @@ export class Calls {
       const { kind, payload } = call.spec;
       if (!call.isSettled) {
         if (link.welcome === null) return;
+        if (lane === this.#orderedLane && (this.#resends.size > 0 || this.#blocksLane(call))) return;
         if (lane.inFlight >= lane.maxInFlight || lane.inFlightBytes >= MAX_LANE_BYTES) return;
         const { maxCommandBytes } = link.welcome;
         if (payload.length > maxCommandBytes) this.#fail(call, tooLargeError(call, maxCommandBytes));
@@ -453,6 +481,9 @@ export class Calls {
     } else if (kind === 'renewal') {
       call.sentAt = this.#deps.clock.now();
       link.send({ id, write: { command: payload } }, payload.length);
+    } else if (this.#backoffMs(call) > 0 || (call.isSettled && isCustomQuery(spec))) {
+      // The next tick drops a query whose caller has given up.
+      this.#withheld.set(call, this.#writeCount);
     } else if (given !== null) {
       link.send({ id, read: { ...request?.read, given } }, bytes);
     } else {
@@ -464,6 +495,7 @@ export class Calls {
     const { lane } = call;
     call.state = 'settled';
     this.#sent.delete(call.id);
+    this.#resends.delete(call);
     this.#withheld.delete(call);
     lane.inFlight--;
     lane.inFlightBytes -= bytesOf(call.spec);
@@ -510,7 +542,7 @@ export class Calls {
     const cause = link.isUp ? `waiting for ${link.url}${hint}` : `without a connection (${link.downReason})`;
     const code = outcome === 'unknown' ? 'UNKNOWN_OUTCOME' : link.isUp ? 'TIMEOUT' : 'OFFLINE';
     const note = outcome === 'unknown' ? '; the write may still be applied' : '';
-    const text = `${after} ${cause}${this.#withheld.has(call) ? WITHHELD_NOTE : note}`;
+    const text = `${after} ${cause}${this.#backoffMs(call) > 0 ? WITHHELD_NOTE : note}`;
     const details = code === 'TIMEOUT' ? { reason: 'unanswered' } : {};
     this.#fail(call, new SmaltiError(code, text, { outcome, retryable: outcome !== 'unknown', details }));
   }

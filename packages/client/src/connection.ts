@@ -3,6 +3,7 @@ import { onAbort, SmaltiError } from '@smalti/core';
 import { abortedError, DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
 import { type Answered, type CallSpec, Calls } from './calls.ts';
 import { StatusReporter } from './connection-status.ts';
+import { CrashBackoff } from './crash-backoff.ts';
 import { Link, type LinkOptions, type LivenessTimeouts } from './link.ts';
 import { Mirrors } from './mirrors.ts';
 import type { ClientPlatform } from './platform.ts';
@@ -30,16 +31,16 @@ export class Connection {
   readonly #changed = new Notifier();
 
   constructor(platform: ClientPlatform, options: LinkOptions) {
-    const { clock } = platform;
+    const { clock, random } = platform;
     let lastId = 0;
     const nextId = (): number => ++lastId;
     const link: Link = new Link(platform, options, {
       connected: () => this.#onConnected(),
-      disconnected: (how) => {
+      disconnected: (isAbrupt) => {
         this.epoch++;
         link.credentials.fetcher?.cancelRenewal();
-        this.#calls.disconnected(how);
-        this.subscriptions.disconnected(how);
+        this.#calls.disconnected(isAbrupt);
+        this.subscriptions.disconnected(isAbrupt);
       },
       subjectChanged: (reason) => {
         this.#calls.endSubject(reason);
@@ -63,12 +64,12 @@ export class Connection {
     this.platform = platform;
     this.link = link;
     this.status = new StatusReporter(link, platform);
-    this.subscriptions = new Subscriptions(link, nextId);
+    this.subscriptions = new Subscriptions(link, nextId, new CrashBackoff({ link, clock, random }));
     this.mirrors = new Mirrors(this.subscriptions, clock);
     this.#calls = new Calls({
       link,
       clock,
-      random: platform.random,
+      backoff: new CrashBackoff({ link, clock, random }),
       nextId,
       isMirrored: (index) => /* mark: is-mirrored */ this.mirrors.haveApplied(index),
     });

@@ -1,5 +1,4 @@
 import { backoffMs, SmaltiError, type Timer, withJitter } from '@smalti/core';
-import type { Disconnection } from './crash-backoff.ts';
 import { Credentials, type TicketSource } from './credentials.ts';
 import { type Candidate, NodeSearch } from './node-search.ts';
 import type { ClientPlatform, ClientSocket, SocketEvents } from './platform.ts';
@@ -33,7 +32,8 @@ export interface LivenessTimeouts {
 
 export interface LinkEvents {
   connected(): void;
-  disconnected(how: Disconnection): void;
+  /** @param isAbrupt true if the socket closed without a reason from the node, or the node fell silent. */
+  disconnected(isAbrupt: boolean): void;
   /** Called before `connected` if the new connection belongs to another subject than the last one. */
   subjectChanged(reason: SmaltiError): void;
   /** Called when a connection or an attempt has ended, and another attempt is scheduled. */
@@ -299,7 +299,7 @@ export class Link {
     this.#nodeSearch.stop();
     this.credentials.stopWaiting();
     socket?.close();
-    if (wasUp) this.#events.disconnected({ isAbrupt, confirmedAt: this.confirmedAt });
+    if (wasUp) this.#events.disconnected(isAbrupt);
   }
 
   #dial(): void {

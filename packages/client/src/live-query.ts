@@ -3,7 +3,6 @@ import { compareBytes, onAbort } from '@smalti/core';
 import { ClosableIterator } from '@smalti/core/internal';
 import { valueCodec } from '@smalti/machine/internal';
 import type { Connection } from './connection.ts';
-import { CrashBackoff } from './crash-backoff.ts';
 import type { Subscription } from './subscriptions.ts';
 
 /**
@@ -23,11 +22,10 @@ export function liveQuery(
 }
 
 async function* generateResults(
-  { link, subscriptions, platform }: Connection,
+  { link, subscriptions }: Connection,
   query: Uint8Array,
   iterator: ClosableIterator<unknown>,
 ): AsyncGenerator<unknown> {
-  const backoff = new CrashBackoff(platform);
   let id: number | null = null;
   let deliver: ((bytes: Uint8Array) => void) | null = null;
   const unsubscribe = (): void => {
@@ -35,12 +33,11 @@ async function* generateResults(
     id = null;
   };
   const subscription: Subscription = {
-    backoff,
+    query,
     request: () => ({ observe: query }),
     receive({ answer }) {
       const bytes = answer?.results[0];
       if (bytes === undefined) return;
-      backoff.recordResult();
       // A new connection answers even if the reader is busy. That result could grow old, so the reader subscribes again later.
       if (deliver === null) unsubscribe();
       else deliver(new Uint8Array(bytes));

@@ -9,7 +9,7 @@ import {
 } from '@smalti/collections/backend';
 import { onAbort, SmaltiError } from '@smalti/core';
 import { Fifo, type KvResult, kvResults, latin1Of } from '@smalti/keyspace/wire';
-import type { CrashBackoff, Disconnection } from './crash-backoff.ts';
+import type { CrashBackoff } from './crash-backoff.ts';
 import type { Link } from './link.ts';
 import { type Answer, type Change, type OutgoingRequest, type Reply, toError } from './protocol/frames.ts';
 import { changeBytes, END_OF_ENTRY, FEED_WINDOW_BYTES, MAX_SUBSCRIPTIONS } from './protocol/limits.ts';
@@ -17,8 +17,8 @@ import { encodePlain } from './protocol/plain-value.ts';
 
 /** A long-lived request, which is sent again on every new connection. */
 export interface Subscription {
-  /** Present if the request runs the application's code on the node. */
-  readonly backoff?: CrashBackoff;
+  /** The encoded call of a live query, which may crash a node. */
+  readonly query?: Uint8Array;
   /** Returns the request for the current connection. */
   request(): OutgoingRequest;
   receive(reply: Reply): void;
@@ -33,13 +33,15 @@ export interface Subscription {
 export class Subscriptions {
   readonly link: Link;
   readonly #nextId: () => number;
+  readonly #backoff: CrashBackoff;
   readonly #byId = new Map<number, Subscription>();
   /** The subscriptions that have not been sent on the current connection. */
   #unsent = new Map<number, Subscription>();
 
-  constructor(link: Link, nextId: () => number) {
+  constructor(link: Link, nextId: () => number, backoff: CrashBackoff) {
     this.link = link;
     this.#nextId = nextId;
+    this.#backoff = backoff;
   }
 
   get size(): number {
@@ -66,16 +68,21 @@ export class Subscriptions {
 
   /** Must be called on each new connection, and at each tick. */
   sendDue(): void {
+    this.#backoff.sweep();
     for (const [id, subscription] of this.#unsent) this.#sendIfDue(id, subscription);
   }
 
-  disconnected(how: Disconnection): void {
-    for (const [id, { backoff }] of this.#byId) if (!this.#unsent.has(id)) backoff?.disconnected(how);
+  disconnected(isAbrupt: boolean): void {
+    const lost: Uint8Array[] = [];
+    for (const [id, { query }] of this.#byId)
+      if (isAbrupt && query && !this.#unsent.has(id)) lost.push(query);
+    this.#backoff.disconnected(lost);
     this.#unsent = new Map(this.#byId);
   }
 
   receive(reply: Reply): void {
     const subscription = this.#byId.get(reply.id);
+    if (subscription?.query) this.#backoff.recordResult(subscription.query);
     if (reply.failure == null) subscription?.receive(reply);
     else if (this.#byId.delete(reply.id)) subscription?.fail(toError(reply.failure));
   }
@@ -96,7 +103,7 @@ export class Subscriptions {
   }
 
   #sendIfDue(id: number, subscription: Subscription): void {
-    if (!this.link.isUp || subscription.backoff?.isWithheld) return;
+    if (!this.link.isUp || (subscription.query && this.#backoff.waitMs(subscription.query) > 0)) return;
     this.#unsent.delete(id);
     const request = subscription.request();
     this.link.send(

@@ -17,13 +17,13 @@ async function bundle(names: readonly string[]) {
   return (await build({ ...options, plugins: [entry], write: false, output: { minify: true } })).output;
 }
 
-it('the client bundles for browsers, with all its exports but connectService, into less than 81 kB gzipped, and loads only the code of schedules later', {
+it('the client bundles for browsers, with all its exports but connectService, into less than 82 kB gzipped, and loads only the code of schedules later', {
   timeout: 60_000,
 }, async () => {
   const output = await bundle(Object.keys(client).filter((name) => name !== 'connectService'));
   expect(output.map(({ name }) => name)).toEqual(['page', 'cron-code']);
   expect(output[0].imports).toEqual([]);
-  expect(gzipSync(output[0].code).length).toBeLessThan(81_000);
+  expect(gzipSync(output[0].code).length).toBeLessThan(82_000);
 });
 
 it('both clients together, with the value codec of services, bundle into less than 85 kB gzipped', {

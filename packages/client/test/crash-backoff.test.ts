@@ -1,6 +1,6 @@
 import { SmaltiError } from '@smalti/core';
-import { valueCodec } from '@smalti/machine/internal';
-import { expect, it } from 'vitest';
+import { encodeCall, valueCodec } from '@smalti/machine/internal';
+import { expect, it, vi } from 'vitest';
 import { liveQuery } from '../src/live-query.ts';
 import { type OutgoingReply, toWireFailure } from '../src/protocol/frames.ts';
 import { advance, grantSession, ScriptedNodes } from './scripted-nodes.ts';
@@ -20,12 +20,13 @@ async function start(run: (nodes: ScriptedNodes, attempt: number) => OutgoingRep
   await nodes.open();
   return {
     nodes,
+    sentAt,
     pauses: () => sentAt.slice(1).map((at, before) => at - (sentAt[before] as number)),
     write: () => connection.call({ kind: 'write', payload: BYTES, operation: null }),
     query: (options = {}) =>
       connection.read({ query: BYTES }, 'strong', { operation: null }, options).catch((error) => error),
-    async follow() {
-      for await (const _ of liveQuery(connection, BYTES));
+    async follow(signal?: AbortSignal, query: Uint8Array = BYTES) {
+      for await (const _ of liveQuery(connection, query, signal));
     },
   };
 }
@@ -35,23 +36,58 @@ function crashAfter(ms: number, nodes: ScriptedNodes, reply?: OutgoingReply) {
   return reply;
 }
 
-it.each(['query', 'live query', 'live query with a first result'])(
-  'the pauses of a fatal %s grow up to a bound',
-  async (kind) => {
-    const { query, follow, pauses } = await start((nodes) =>
-      crashAfter(10, nodes, kind.endsWith('result') ? ANSWER : undefined),
-    );
-    void (kind === 'query' ? query({ timeoutMs: 1e6 }) : follow());
-    await advance(290_000);
-    const lateMs = [0, 1.5, 3, 6, 12, 24, 48, 90, 90].map(
-      (seconds, at) => (pauses()[at] as number) - 1_000 * seconds,
-    );
-    expect(
-      lateMs.every((ms) => ms >= 0 && ms < 1_100),
-      String(pauses()),
-    ).toBe(true);
-  },
-);
+type Client = Awaited<ReturnType<typeof start>>;
+
+it.each<[string, (client: Client) => unknown, OutgoingReply?]>([
+  ['query', ({ query }) => query({ timeoutMs: 1e6 })],
+  ['query that is called again and again', ({ query }) => setInterval(query, 1_000, { timeoutMs: 900 })],
+  ['live query', ({ follow }) => follow()],
+  ['live query with a first result', ({ follow }) => follow(), ANSWER],
+  [
+    'live query that is opened again and again',
+    ({ follow }) =>
+      setInterval(() => {
+        const controller = new AbortController();
+        setTimeout(() => controller.abort(), 900);
+        void follow(controller.signal);
+      }, 1_000),
+  ],
+])('a fatal %s is sent once in each period, which grows up to a bound', async (_, call, reply) => {
+  const client = await start((nodes) => crashAfter(10, nodes, reply));
+  call(client);
+  await advance(300_000);
+  expect(client.sentAt).toHaveLength(8);
+  // The scripted random number releases a query 6 s into a period of 96 s.
+  expect(client.sentAt.slice(-3).map((ms) => Math.floor(ms / 1_000))).toEqual([102, 198, 294]);
+});
+
+it('all viewers of a query try at the same time, and those of another name at another', async () => {
+  const lastSecond = async (name: string, delayMs: number) => {
+    const { follow, sentAt } = await start((nodes) => crashAfter(10, nodes));
+    await advance(delayMs);
+    void follow(undefined, encodeCall({ name, input: valueCodec.encode(delayMs) }));
+    await advance(200_000 - delayMs);
+    vi.useRealTimers();
+    return Math.floor((sentAt.at(-1) as number) / 1_000);
+  };
+  const second = await lastSecond('inbox', 7_000);
+  expect(await lastSecond('inbox', 31_000)).toBe(second);
+  expect(await lastSecond('total', 7_000)).not.toBe(second);
+});
+
+it('equal queries count one loss once, and an answer resets the count', async () => {
+  let isCrashing = false;
+  const { nodes, query } = await start(() => (isCrashing ? undefined : ANSWER));
+  for (let round = 0; round < 3; round++) {
+    isCrashing = true;
+    const results = Promise.all([query({ timeoutMs: 100 }), query({ timeoutMs: 100 })]);
+    await advance(10);
+    isCrashing = false;
+    nodes.disconnect();
+    await advance(100);
+    expect(await results).toMatchObject([{ answer: {} }, { answer: {} }]);
+  }
+});
 
 it('a node that falls silent counts as lost', async () => {
   const { nodes, follow, pauses } = await start((each) => void Object.assign(each, { isSilent: true }));
@@ -82,13 +118,39 @@ it('a node that gives a reason for closing does not count', async () => {
   expect(pauses()).toHaveLength(5);
 });
 
-it('a withheld query neither delays a later write nor sees it', async () => {
-  const { query, write } = await start((nodes, attempt) => (attempt < 3 ? crashAfter(10, nodes) : ANSWER));
-  const result = query();
+it.each([2, 3])('a query that has met %i losses stays ahead of resent and new writes', async (losses) => {
+  const { nodes, query, write } = await start((each, attempt) =>
+    attempt <= losses ? crashAfter(10, each) : ANSWER,
+  );
+  const { respond } = nodes;
+  nodes.respond = (request, url) => {
+    if (!request.write) return respond(request, url);
+    return nodes.sockets.length > losses ? { answer: { index: 1 } } : undefined;
+  };
+  const calls = [query(), write()];
   await advance(500);
+  calls.push(write());
+  await advance(4_000);
+  expect(await Promise.all(calls)).toMatchObject([{ answer: {} }, { answer: {} }, { answer: {} }]);
+  const order = nodes.requests.flatMap((each) => (each.read ? 'query' : (each.write?.sequence ?? [])));
+  expect(order.slice(-3)).toEqual(['query', 1, 2]);
+});
+
+it('a query that is withheld for long neither delays a later write nor sees it', async () => {
+  const { query, write } = await start((nodes, attempt) => (attempt < 5 ? crashAfter(10, nodes) : ANSWER));
+  const result = query({ timeoutMs: 60_000 });
+  await advance(8_000);
   await Promise.all([write(), advance(100)]);
-  await advance(2_000);
+  await advance(20_000);
   expect(await result).toMatchObject({ code: 'OVERTAKEN' });
+});
+
+it('a query whose caller has given up during an outage is not sent again', async () => {
+  const { nodes, query, sentAt } = await start((each) => crashAfter(10, each));
+  nodes.isReachable = () => Date.now() > 1_000;
+  void query({ timeoutMs: 500 });
+  await advance(5_000);
+  expect(sentAt).toHaveLength(1);
 });
 
 it('a withheld query times out with the reason, and leaves the client idle', async () => {

@@ -34,3 +34,10 @@ export function encodeCall(
     writer.text(caller).raw(input);
   });
 }
+
+/** Returns the first 127 bytes of the name in a result of {@link encodeCall}, or null for bytes of another form. */
+export function callNameBytes(call: Uint8Array): Uint8Array | null {
+  const [first, second, form, length = 0] = call;
+  if (first !== 0 || second !== 0 || form !== Form.call) return null;
+  return length < 128 ? call.subarray(4, 4 + length) : call.subarray(5, 5 + 127);
+}

@@ -185,12 +185,13 @@ describe('a service on three processes', { timeout: 180_000 }, () => {
     expect(nodes.map(({ output }) => output).join()).toContain('the command crash is not run again');
   });
 
-  it('serves again under a supervisor while a live query crashes every node that runs it', async () => {
+  it('serves again under a supervisor while 30 clients view a live query that crashes every node', async () => {
     const { nodes, flags } = await startService({});
-    const [viewer, backend] = [await connect(...nodes), await connect(...nodes)];
-    const results = viewer.live.crashOn('fatal');
-    await results.next();
-    const next = results.next();
+    const backend = await connect(...nodes);
+    const viewers = await Promise.all(Array.from({ length: 30 }, () => connect(...nodes)));
+    const iterators = viewers.map((viewer) => viewer.live.crashOn('fatal'));
+    await Promise.all(iterators.map((results) => results.next()));
+    const next = Promise.all(iterators.map((results) => results.next()));
     let [crashes, writesSinceCrash] = [0, 0];
     const supervisor = setInterval(() => {
       for (const node of nodes.filter(({ alive }) => !alive)) {
@@ -200,7 +201,7 @@ describe('a service on three processes', { timeout: 180_000 }, () => {
     }, 50);
     try {
       await backend.commands.fill({ key: 'fatal', length: 36 }, CALL_OPTIONS);
-      // Without a backoff, the viewer ends a node as soon as the group has a quorum, so all three never serve together.
+      // Without a backoff, the viewers end a node as soon as the group has a quorum, so all three never serve together.
       const isServing = async () => {
         const statuses = await Promise.all(nodes.map((node) => node.status().catch(() => null)));
         if (crashes < 3 || !statuses.every((status) => status?.online)) return false;
@@ -208,12 +209,12 @@ describe('a service on three processes', { timeout: 180_000 }, () => {
         return ++writesSinceCrash >= 50;
       };
       await until('all nodes have stayed up for 50 writes', isServing, 150_000);
-      expect(crashes).toBeLessThan(10);
+      expect(crashes).toBeLessThan(50);
     } finally {
       clearInterval(supervisor);
     }
-    await viewer.close();
-    expect(await next).toMatchObject({ done: true });
+    await Promise.all(viewers.map((viewer) => viewer.close()));
+    expect(await next).toMatchObject(viewers.map(() => ({ done: true })));
   });
 
   it('is restored from a backup, restored to a time and recovered by a configuration without handlers', async () => {

@@ -382,7 +382,7 @@ export const PROMISES = {
     subject: 'Services',
     text: 'A live query yields only committed results, never goes back in time, and reaches the newest result, also after a failover.',
     conditions:
-      'It may skip results in between. After two lost connections, a client withholds it for up to 2 minutes.',
+      'It may skip results in between. After two abrupt losses of a connection in a row, a client withholds it for up to 2 s. Further losses raise that to 4 s, 30 s and 2 minutes.',
   },
 } satisfies Record<string, ProductPromise>;
 

@@ -23,8 +23,8 @@ export const CLIENT_BUGS: readonly Bug[] = [
       'new-number-on-resend': {
         what: 'A write that is resent is followed by a copy with a new number',
         file: CALLS_FILE,
-        find: 'if (call.lane !== this.#renewalLane && !this.#withheld.has(call)) this.#transmit(call, false);',
-        replace: `if (call.lane !== this.#renewalLane && !this.#withheld.has(call)) this.#transmit(call, false);
+        find: 'if (call.lane !== this.#renewalLane && !this.#withheld.has(call)) this.#resends.add(call);',
+        replace: `if (call.lane !== this.#renewalLane && !this.#withheld.has(call)) this.#resends.add(call);
     for (const { spec, sequence } of [...this.#sent.values()]) if (sequence > 0) this.call(spec).catch(() => {});`,
       },
       'timeout-means-not-applied': {

@@ -8,9 +8,16 @@ import type { Ledger } from './ledger.ts';
 
 /** In a calm cluster, a waiting reader gets a change within this time, even if its node closes. */
 const MAX_LIVE_DELAY_MS = 5_000;
-/** A client may withhold a live query for this long after its second lost connection, and twice as long after each further one. */
-const FIRST_WITHHOLD_MS = 2_000;
+/** A client may withhold a live query for this long after each of its first four lost connections. */
+const WITHHOLD_MS = [0, 2_000, 4_000, 30_000];
 const MAX_WITHHOLD_MS = 120_000;
+
+/** Bounds the backoff that the live queries of one client with one selection share. */
+interface Backoff {
+  lossCount: number;
+  /** The latest time at which the backoff can end. */
+  endsAt: number;
+}
 
 interface LiveReader {
   readonly app: App;
@@ -19,8 +26,9 @@ interface LiveReader {
   text: string | null;
   /** When the reader asked for its next result; infinite while it is busy. */
   waitsSince: number;
-  /** The latest time at which the backoff of the reader's client can end. */
-  withheldUntil: number;
+  /** The time of the first result on the current connection. */
+  answeredAt: number | null;
+  readonly backoff: Backoff;
 }
 
 /** Runs queries and live queries, and compares their results with the revisions of the ledger. */
@@ -28,6 +36,7 @@ export class Readers {
   readonly #cluster: Cluster;
   readonly #ledger: Ledger;
   readonly #live = new Set<LiveReader>();
+  readonly #backoffs = new Map<string, Backoff>();
   /** The queries of each process have returned at least this revision. */
   readonly #seen = new Map<App, number>();
 
@@ -57,12 +66,17 @@ export class Readers {
   /** Reads one live query after another, sometimes slowly, until the process closes or the cluster comes to rest. */
   async follow(app: App): Promise<void> {
     while (app.isOpen && !app.signal.aborted) {
+      const selection = drawSelection(app);
+      const key = JSON.stringify([app.id, selection]);
+      const backoff = this.#backoffs.get(key) ?? { lossCount: 0, endsAt: 0 };
+      this.#backoffs.set(key, backoff);
       const reader = {
         app,
-        selection: drawSelection(app),
+        selection,
         text: null,
         waitsSince: this.#cluster.world.sim.now,
-        withheldUntil: 0,
+        answeredAt: null,
+        backoff,
       };
       this.#live.add(reader);
       const unlisten = app.isMember ? null : this.#countLosses(reader);
@@ -92,11 +106,13 @@ export class Readers {
 
   #countLosses(reader: LiveReader): () => void {
     const client = reader.app.smalti as SmaltiClient;
-    let [losses, previous] = [0, client.connection.state];
+    const { backoff } = reader;
+    let previous = client.connection.state;
     return client.onConnectionChange(({ state }) => {
-      if (state === 'reconnecting' && previous !== state && ++losses >= 2)
-        reader.withheldUntil =
-          this.#cluster.world.sim.now + Math.min(MAX_WITHHOLD_MS, FIRST_WITHHOLD_MS * 2 ** (losses - 2));
+      reader.answeredAt = null;
+      if (state === 'reconnecting' && previous !== state && ++backoff.lossCount >= 2)
+        backoff.endsAt =
+          this.#cluster.world.sim.now + (WITHHOLD_MS[backoff.lossCount - 1] ?? MAX_WITHHOLD_MS);
       previous = state;
     });
   }
@@ -108,6 +124,10 @@ export class Readers {
     for await (const { caller, text } of apiOf(app).live.select(selection, options)) {
       if (text === reader.text) world.fail('live-queries-follow', `${describe(reader)} twice in a row`);
       reader.text = text;
+      reader.answeredAt ??= world.sim.now;
+      // A result on a connection that lasts resets the count.
+      const since = world.sim.now - MAX_LIVE_DELAY_MS;
+      if (reader.answeredAt < since && this.#cluster.calm.isSince(since)) reader.backoff.lossCount = 0;
       reader.waitsSince = Number.POSITIVE_INFINITY;
       revision = this.#ledger.findRevision(selection, text, revision);
       if (revision === null)
@@ -134,7 +154,7 @@ export class Readers {
     const isDue =
       calm.isSince(since) &&
       app.isOpen &&
-      Math.max(app.readyAt, app.backlogUntil, reader.withheldUntil) < since;
+      Math.max(app.readyAt, app.backlogUntil, reader.backoff.endsAt) < since;
     if (isDue && this.#predates(reader, this.#ledger.revisionAt(since)))
       world.fail('live-queries-follow', `${describe(reader)}, and misses a change`);
   }
