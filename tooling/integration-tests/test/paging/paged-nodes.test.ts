@@ -111,7 +111,10 @@ describe('a lost chunk', () => {
     const [{ id, group }] = await cluster.followers();
     cluster.loseChunk(id, shared);
     const sum = group.execute(counters.command('sum', undefined));
-    await expect(cluster.sim.complete(sum)).rejects.toMatchObject({ code: 'OFFLINE', outcome: 'unknown' });
+    await expect(cluster.sim.complete(sum)).rejects.toMatchObject({
+      code: 'UNKNOWN_OUTCOME',
+      outcome: 'unknown',
+    });
     expect(group.status().machineFailure).toBeNull();
     await cluster.untilServing(id);
     await cluster.expectHealthy(401);
