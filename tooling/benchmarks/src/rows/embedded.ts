@@ -158,7 +158,11 @@ export function machinesRow(builds: readonly Build[]): Row {
 }
 
 export function serviceReleaseRow(builds: readonly Build[]): Row {
-  return { name: 'service-release', ...compareMachines(builds, ['defineService'], 'defineService', '0.6.0') };
+  return {
+    ...compareMachines(builds, ['defineService'], 'defineService', '0.6.0'),
+    name: 'service-release',
+    title: `A service, ${ORDER_WORK.inFlight} commands in flight on the leader, compared with release 0.6.0`,
+  };
 }
 
 export function groupsRow(builds: readonly Build[]): Row {
