@@ -16,7 +16,7 @@ interface Host {
 
 const AsyncResource = (globalThis as Host).process?.getBuiltinModule?.('node:async_hooks')?.AsyncResource;
 
-/** Returns a function that runs work in the current async context, whoever calls it. In a browser, it only runs the work. */
+/** Returns a function that runs work in the current async context, not in that of its caller. In a browser, it only runs the work. */
 export function captureContext(): <Result>(work: () => Result) => Result {
   if (AsyncResource === undefined) return (work) => work();
   const captured = new AsyncResource('Smalti');
