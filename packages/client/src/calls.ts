@@ -249,9 +249,12 @@ export class Calls {
     });
   }
 
-  /** Waits for the pending writes, as long as they make progress. */
+  /** Waits for the pending writes, as long as they make progress. Withheld queries fail first, because writes may wait behind them. */
   async flush(): Promise<void> {
     const { clock, link } = this.#deps;
+    for (const call of this.#pending.values())
+      if (this.#backoffMs(call) > 0)
+        this.#fail(call, new SmaltiError('GROUP_CLOSED', 'close() was called on this client'));
     for (let left = Number.POSITIVE_INFINITY; this.#openWriteCount > 0 && this.#openWriteCount < left; ) {
       left = this.#openWriteCount;
       await this.#writeEnded.until(clock, () => this.#openWriteCount === 0, MAX_FLUSH_IDLE_MS);
@@ -300,7 +303,8 @@ export class Calls {
     }
     const call = this.#sent.get(id);
     if (call === undefined) return false;
-    if (isCustomQuery(call.spec)) this.#deps.backoff.reset(call.spec.payload);
+    // A refusal does not show that a node can survive the query.
+    if (isCustomQuery(call.spec) && failure?.retryable !== true) this.#deps.backoff.reset(call.spec.payload);
     if (failure?.code === 'SESSION_UNKNOWN') this.#loseSession(failure.message);
     if (failure != null) {
       this.#failWithNodeError(call, toError(failure));

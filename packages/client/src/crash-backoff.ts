@@ -8,7 +8,7 @@ const MAX_PERIOD_MS = 96_000;
 const PERIODS_MS = [0, 1_500, 3_000, 24_000];
 /** Queries are released at random times in this first part of a period, which separates harmless inputs from a fatal one. */
 const RELEASE_SHARE = 1 / 8;
-/** The shift of a name changes this often, so that no harmless query keeps the turn of a fatal one. */
+/** The shift of a name changes this often, so that no harmless query always shares its turn with a fatal one. */
 const SHIFT_LIFE_MS = 4 * MAX_PERIOD_MS;
 /** A node that still serves this long after a result of a live query has survived the query. */
 const SURVIVAL_MS = 2_000;
@@ -93,7 +93,13 @@ export class CrashBackoff {
   }
 }
 
+/** Each tick looks up every withheld query, which may have megabytes. */
+const hashes = new WeakMap<Uint8Array, number>();
+
 /** Returns the 32-bit FNV-1a hash. */
 function hashOf(bytes: Uint8Array): number {
-  return bytes.reduce((hash, byte) => Math.imul(hash ^ byte, 0x01000193), 0x811c9dc5);
+  const hash =
+    hashes.get(bytes) ?? bytes.reduce((sum, byte) => Math.imul(sum ^ byte, 0x01000193), 0x811c9dc5);
+  hashes.set(bytes, hash);
+  return hash;
 }

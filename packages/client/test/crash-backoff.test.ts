@@ -1,6 +1,7 @@
 import { SmaltiError } from '@smalti/core';
 import { encodeCall, valueCodec } from '@smalti/machine/internal';
 import { expect, it, vi } from 'vitest';
+import { CrashBackoff } from '../src/crash-backoff.ts';
 import { liveQuery } from '../src/live-query.ts';
 import { type OutgoingReply, toWireFailure } from '../src/protocol/frames.ts';
 import { advance, grantSession, ScriptedNodes } from './scripted-nodes.ts';
@@ -161,4 +162,52 @@ it('a withheld query times out with the reason, and leaves the client idle', asy
   nodes.requests.length = 0;
   await advance(10_000);
   expect(nodes.requests).toEqual([]);
+});
+
+it('most names that share the turn of a fatal query leave it when the shifts change', () => {
+  const waitMs = (name: string, time: number) => {
+    const deps = { link: { time: () => time }, clock: { now: () => 0 }, random: { next: () => 0 } };
+    const backoff = new CrashBackoff(deps as never);
+    const query = encodeCall({ name, input: BYTES });
+    for (let loss = 0; loss < 5; loss++) backoff.disconnected([query]);
+    return backoff.waitMs(query);
+  };
+  const sharesTurn = (name: string, time: number) =>
+    Math.abs(waitMs(name, time) - waitMs('fatal', time)) < 12_000;
+  const time = 1_800_000_001_000;
+  const names = Array.from({ length: 100 }, (_, at) => `query${at}`).filter((name) => sharesTurn(name, time));
+  expect(names.every((name) => sharesTurn(name, time + 96_000))).toBe(true);
+  expect(names.filter((name) => sharesTurn(name, time + 384_000)).length).toBeLessThan(names.length / 2);
+});
+
+it.each([0, 1000, 1500, 2000])(
+  'close() sends a write that waits behind a withheld query from %i ms',
+  async (ms) => {
+    const { nodes, query, write, sentAt } = await start((node, attempt) =>
+      attempt <= 3 ? crashAfter(10, node) : ANSWER,
+    );
+    await advance(ms);
+    void query();
+    while (sentAt.length < 3) await advance(10);
+    await advance(200);
+    const outcome = write().then(
+      () => 'applied',
+      (error) => error.code,
+    );
+    void nodes.connection.close();
+    await advance(6000);
+    expect(await outcome).toBe('applied');
+  },
+);
+
+it('a refusal between two crashes does not reset the count', async () => {
+  const failure = toWireFailure(new SmaltiError('OVERLOADED', 'too many calls', { retryable: true }));
+  const { query, sentAt } = await start((nodes, attempt) =>
+    attempt % 2 === 1 ? { failure } : crashAfter(10, nodes),
+  );
+  for (let second = 0; second < 60; second++) {
+    void query({ timeoutMs: 900 });
+    await advance(1000);
+  }
+  expect(sentAt.length).toBeLessThan(16);
 });
