@@ -287,33 +287,38 @@ describe('the task runner', () => {
   });
 
   it.each([
-    [900, [5000, 5000, 5000, 5000, 5000, 5000, 5000]],
-    [3000, [5000, 5000, 325, 325, 325, 325, 325]],
-  ])('gives an action whose starts take %i ms the limits %j in successive terms', async (ms, expected) => {
-    const limits: number[] = [];
-    let [now, limitMs] = [0, 0];
-    const clock = { now: () => now, wallNow: () => now, setTimer: () => ({ cancel() {} }) };
-    const watchdog = (given: number, work: () => void): boolean => {
-      limitMs = given;
-      work();
-      return true;
-    };
-    const mail = (): void => {
-      limits.push(limitMs);
-      now += ms;
-    };
-    const before = new Leader();
-    before.plan('a', 0, 'mail');
-    for (const _ of expected) {
-      const leader = new Leader(
-        { clock, watchdog },
-        defineService({ ...base, commands: {}, actions: { mail } }),
-      );
-      leader.apply(before.log);
-      await leader.lead();
-    }
-    expect(limits).toEqual(expected);
-  });
+    [900, 0, [5000, 5000, 5000, 5000, 5000, 5000, 5000]],
+    [3000, 0, [5000, 5000, 325, 325, 325, 325, 325]],
+    [3000, 600_000, [5000, 5000, 5000]],
+  ])(
+    'gives an action whose starts take %i ms, in terms %i ms apart, the limits %j',
+    async (ms, gapMs, expected) => {
+      const limits: number[] = [];
+      let [now, limitMs] = [0, 0];
+      const clock = { now: () => now, wallNow: () => now, setTimer: () => ({ cancel() {} }) };
+      const watchdog = (given: number, work: () => void): boolean => {
+        limitMs = given;
+        work();
+        return true;
+      };
+      const mail = (): void => {
+        limits.push(limitMs);
+        now += ms;
+      };
+      const before = new Leader();
+      before.plan('a', 0, 'mail');
+      for (const _ of expected) {
+        const leader = new Leader(
+          { clock, watchdog },
+          defineService({ ...base, commands: {}, actions: { mail } }),
+        );
+        leader.apply(before.log);
+        await leader.lead();
+        now += gapMs;
+      }
+      expect(limits).toEqual(expected);
+    },
+  );
 
   it('starts each action in a fresh async context', async () => {
     const request = new AsyncLocalStorage<string>();

@@ -70,7 +70,7 @@ class HandlerFlows<Item> {
   /** The other flows. They wait for a pause only if the last of them ran long, because the handler may have become slow for everybody. */
   readonly short: Lane<Item> = { flows: new Set(), waitsForPause: false, lastTurn: 0 };
   readonly bySource = new Map<Source, Flow<Item>>();
-  /** True if the last run of a source without a costly record was costly. All such sources then take turns, or each new connection would go first. */
+  /** True if the last run of a source without a costly record was costly. All such sources then take turns. Otherwise each new connection would go first. */
   isCostlyForNewSources = false;
 
   /** Returns the flow of a source, and creates it if necessary. */
@@ -191,7 +191,9 @@ export class Flows<Item> {
   }
 
   /**
-   * Records a run. Only a costly one ends a turn, or the quick calls of a busy handler would keep its waiting calls at the back.
+   * Records a run. It ends a turn if it was costly, or if its flow has waiting calls. Other runs do not, because the quick calls of a
+   * busy handler would then keep its waiting calls at the back.
+   *
    * @param isLong true if the run is to blame for a long block.
    */
   record({ name, caller }: ServiceCall, source: Source, ms: number, isLong: boolean, now: number): void {
@@ -209,15 +211,14 @@ export class Flows<Item> {
     }
     if (flow === undefined) return;
     flow.isCostly = isCostly;
-    if (isCostly) {
-      flow.costlyAt = now;
-      flow.lane.lastTurn = ++this.#turnCount;
-    }
+    const endsTurn = isCostly || flow.waiters.size > 0;
+    if (isCostly) flow.costlyAt = now;
+    if (endsTurn) flow.lane.lastTurn = ++this.#turnCount;
     if (isLong) flow.longAt = now;
     if (isLong && long.flows.size === 0) long.lastTurn = ++this.#turnCount;
     // A flow that mixes quick and long inputs stays in the long lane, so that it does not hold up the short lane again and again.
     const lane = now - flow.longAt < this.#deps.recordMs ? long : short;
-    if (isCostly || lane !== flow.lane) moveToEnd(flow, lane);
+    if (endsTurn || lane !== flow.lane) moveToEnd(flow, lane);
   }
 
   /** Classifies the waiting calls of a flow again, because some of them are now barred, and fail without a turn. */

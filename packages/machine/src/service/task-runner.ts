@@ -18,8 +18,10 @@ const COMMAND_LIMITS = { maxAttempts: 5, timeoutMs: 0 };
 const MAX_LOST_ATTEMPTS = 2;
 /** The synchronous start of an action may load a large library, which a termination would leave half loaded for good. */
 const ACTION_START_MS = 5000;
-/** A start is long if it takes this many time limits of a command, which is the election timeout. */
+/** A start is long if it takes this many time limits of a command. Together they equal the election timeout. */
 const LONG_START_LIMITS = 4;
+/** The long starts of an action are forgotten after this time without another one. */
+const LONG_START_MEMORY_MS = 600_000;
 const LEASE_MARGIN_MS = 5000;
 const MIN_BACKOFF_MS = 1000;
 const MAX_BACKOFF_MS = 300_000;
@@ -28,8 +30,13 @@ const RETRY_MS = 100;
 const MAX_SLEEP_MS = 1000;
 const MAX_CHAIN_LENGTH = 100;
 
-/** Sums the long starts of each action, in milliseconds. The key is the watchdog, of which a process has one. */
-const longStarts = new WeakMap<object, Map<string, number>>();
+interface LongStarts {
+  readonly totalMs: number;
+  readonly lastAt: number;
+}
+
+/** Sums the recent long starts of each action. The key is the watchdog, of which a process has one. */
+const longStarts = new WeakMap<object, Map<string, LongStarts>>();
 
 /** Fires the due commands and runs the due actions, for one term of this node's leadership. */
 export class TaskRunner {
@@ -44,8 +51,10 @@ export class TaskRunner {
   /** The id of the suspect action that is in flight. */
   #suspectId: string | null = null;
   #isFiring = false;
-  /** The client sessions of the batches that have exceeded {@link MAX_BATCH_WAIT_MS}, by the name of the command that held up each. */
-  readonly #slowBatches = new Map<string, number>();
+  /** The client sessions of the batches that have exceeded {@link MAX_BATCH_WAIT_MS}. */
+  readonly #slowBatches = new Set<number>();
+  /** The commands that hold up those batches. */
+  readonly #slowNames = new Set<string>();
   /** The previous leader may have fired the first batch, and one of its commands may have ended that process. */
   #isFirstBatch = true;
   /** Counts the generations of tasks that have started at one reading of the clock. `index` was applied when the last one started. */
@@ -115,7 +124,7 @@ export class TaskRunner {
       });
     if (!this.#isFiring) {
       const due = [...this.#table.commands]
-        .filter(([name]) => !this.#slowBatches.has(name))
+        .filter(([name]) => !this.#slowNames.has(name))
         .flatMap(([name, { since }]) => readDue(name, MAX_FIRINGS, since));
       if (due.length === 0) this.#isFirstBatch = false;
       else this.#track(() => this.#fireBatch(due.sort((a, b) => a.nextAt - b.nextAt).slice(0, MAX_FIRINGS)));
@@ -206,15 +215,17 @@ export class TaskRunner {
    */
   #fireTogether(tasks: readonly TaskRef[]): Promise<void> {
     const [session, unsettled] = [this.#freeSession(), new Set(tasks)];
-    const settled = Promise.allSettled(
-      tasks.map((task) => this.#fire(task).finally(() => unsettled.delete(task))),
-    );
+    const firings = tasks.map((task) => this.#fire(task).finally(() => unsettled.delete(task)));
+    const settled = Promise.allSettled(firings);
     return new Promise((resolve) => {
       const timer = this.#runs.host.clock.setTimer(MAX_BATCH_WAIT_MS, () => {
         const [slow] = unsettled;
         if (slow === undefined) return;
-        this.#slowBatches.set(slow.name, session);
-        this.#track(() => settled.then(() => void this.#slowBatches.delete(slow.name)));
+        const own = Promise.allSettled(firings.filter((_, at) => tasks[at]?.name === slow.name));
+        this.#slowNames.add(slow.name);
+        this.#track(() => own.then(() => void this.#slowNames.delete(slow.name)));
+        this.#slowBatches.add(session);
+        this.#track(() => settled.then(() => void this.#slowBatches.delete(session)));
         resolve();
       });
       void settled.then(() => {
@@ -226,9 +237,8 @@ export class TaskRunner {
 
   /** Returns the first session for firings that no slow batch occupies. */
   #freeSession(): number {
-    const occupied = [...this.#slowBatches.values()];
     let session = 1;
-    while (occupied.includes(session)) session += 1;
+    while (this.#slowBatches.has(session)) session += 1;
     return session;
   }
 
@@ -342,15 +352,16 @@ export class TaskRunner {
    */
   #runStart(call: ServiceCall, start: () => Promise<void>, timeOut: (detail: string) => void): void {
     const { clock, maxMs, watchdog } = this.#runs.host;
-    const sums = (watchdog && longStarts.get(watchdog)) ?? new Map<string, number>();
-    const usedMs = sums.get(call.name) ?? 0;
+    const sums = (watchdog && longStarts.get(watchdog)) ?? new Map<string, LongStarts>();
+    const [earlier, startedAt] = [sums.get(call.name), clock.now()];
+    const usedMs =
+      earlier !== undefined && startedAt - earlier.lastAt < LONG_START_MEMORY_MS ? earlier.totalMs : 0;
     const isUsedUp = usedMs >= ACTION_START_MS || wasTerminated(watchdog, `the action ${call.name}`);
     const limitMs = isUsedUp ? maxMs : Math.max(maxMs, ACTION_START_MS);
-    const startedAt = clock.now();
     const isTerminated = 'reason' in this.#runs.runOnce('action', call, start, limitMs);
     const ms = clock.now() - startedAt;
     if (watchdog !== undefined && ms >= LONG_START_LIMITS * maxMs)
-      longStarts.set(watchdog, sums.set(call.name, usedMs + ms));
+      longStarts.set(watchdog, sums.set(call.name, { totalMs: usedMs + ms, lastAt: startedAt }));
     if (isTerminated)
       timeOut(
         `running for ${limitMs} ms without an await: look for an endless loop, or move long work to a worker thread`,

@@ -338,3 +338,29 @@ describe('slow queries', () => {
     },
   );
 });
+
+it.each(['a', 'b'] as const)(
+  'a backlog of nearly costly queries of b lets a costly query of %s pass',
+  async (name) => {
+    const { sim, leader, runs, query } = await start();
+    const [greedy, other] = [leader.group.handle(), leader.group.handle()];
+    const askGreedily = (ms: number) => greedy.query(query('b', 'greedy', ms), 'weak');
+    const ask = () => other.query(query(name, 'other', 2), 'weak');
+    await sim.complete(askGreedily(2));
+    await sim.complete(ask());
+    await sim.complete(Promise.all([...times(300, () => askGreedily(0.9)), ask()]));
+    expect(runs.lastIndexOf('other')).toBeLessThan(50);
+  },
+);
+
+it('a scheduled command that held up a batch fires again before the rest of that batch has ended', async () => {
+  const { sim, leader, runs, service } = await start();
+  const plan = (...input: [string, string, number]) => leader.group.execute(service.command('plan', input));
+  await sim.complete(
+    Promise.all([...times(4, (i) => plan('a', `a${i}`, 200)), ...times(30, (i) => plan('b', `b${i}`, 200))]),
+  );
+  while (!runs.includes('a3')) await sim.runFor(100);
+  await sim.complete(plan('a', 'late', 0));
+  await sim.runFor(2000);
+  expect(runs).toContain('late');
+});
