@@ -82,7 +82,7 @@ it('the work of a keyspace client ends with its subject, and its handles stay us
   await queue.putAll([1, 2]);
   const job = await queue.take();
   const [handle, lead] = [vi.fn(() => paused), vi.fn(async () => void (await paused))];
-  const unread = cell.watch();
+  const [unread, idle] = [cell.watch(), client.queue('idle')];
   const started = Object.entries({
     watch: cell.watch().next(),
     topic: messages.next(),
@@ -92,6 +92,8 @@ it('the work of a keyspace client ends with its subject, and its handles stay us
     election: client.elect('leader', lead, { ttlMs: 60_000 }),
     busyWorker: queue.work(handle),
     idleWorker: client.queue('empty').work(handle),
+    firstTake: idle.take(),
+    secondTake: idle.take(),
     schedule: client.schedule('yearly', '0 0 1 6 *', handle),
     update: cell.update(() => paused),
     transaction: client.transaction(async (tx) => tx.on(cell).set(await paused)),
@@ -116,4 +118,27 @@ it('the work of a keyspace client ends with its subject, and its handles stay us
   expect((await cell.mirror()).getSnapshot()).toBe('by Bob');
   await held.release();
   await (await lock.acquire()).release();
+});
+
+it("a job of the new subject learns of its cancellation while the old subject's handler still runs", async () => {
+  const cluster = await testCluster(OPTIONS);
+  onTestFinished(() => cluster.close());
+  const { ticket, switchTo } = createLogin(cluster);
+  const queue = (await cluster.connect({ ticket })).queue('jobs');
+  let resume = (): void => {};
+  const paused = new Promise<void>((resolve) => {
+    resume = resolve;
+  });
+  await queue.put(1);
+  void settle(queue.work(() => paused));
+  await cluster.advance(100);
+  await switchTo('bob');
+  const { id } = await queue.put(2);
+  const job = await queue.take();
+  const signal = job?.signal;
+  resume();
+  await queue.cancel(id, { running: true });
+  await cluster.advance(100);
+  expect(signal?.aborted).toBe(true);
+  await job?.done().catch(() => {});
 });

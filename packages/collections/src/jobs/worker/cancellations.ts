@@ -10,7 +10,12 @@ export class Cancellations {
   readonly #storedKey: StoredKey;
   /** The listener of each lease, with the stored id of its job. */
   readonly #listeners = new Map<() => void, string>();
-  #subscription: { readonly observation: Observation; readonly unlisten: () => void } | null = null;
+  /** The observation fails when `ended` aborts, so the client's next subject needs a new one. */
+  #subscription: {
+    readonly observation: Observation;
+    readonly unlisten: () => void;
+    readonly ended: AbortSignal;
+  } | null = null;
   readonly #holds = new Set<() => void>();
 
   constructor(at: StoredKey) {
@@ -26,6 +31,7 @@ export class Cancellations {
       if (this.#holds.delete(release) && this.#holds.size === 0) this.#unsubscribe();
     };
     this.#holds.add(release);
+    if (this.#subscription?.ended !== this.#storedKey.client.ended) this.#unsubscribe();
     if (this.#subscription === null && viewOf(this.#storedKey.client).isCrowded?.() !== true)
       this.#subscribe();
     return release;
@@ -46,7 +52,7 @@ export class Cancellations {
     const unlisten = observation.changed(() => {
       if (this.#listeners.size > 0) this.#notify(this.#listeners);
     });
-    this.#subscription = { observation, unlisten };
+    this.#subscription = { observation, unlisten, ended: client.ended };
   }
 
   #notify(listeners: Iterable<readonly [listener: () => void, id: string]>): void {

@@ -9,6 +9,8 @@ type TakeRequest = readonly [terms: JobTerms, count: number];
 interface Batch {
   readonly leases: [id: string, token: number][];
   readonly timer: Timer;
+  /** The client replaces this signal when its ticket gets another subject. */
+  readonly ended: AbortSignal;
   /** Resolves with the ids of the jobs whose leases were lost. */
   readonly lost: Promise<ReadonlySet<string | null>>;
   readonly sent: (result: Promise<KvResult>) => void;
@@ -28,6 +30,7 @@ export class Completions {
 
   /** Resolves with false if the job's lease was lost. */
   add({ id, token }: TakenJob): Promise<boolean> {
+    this.#dropStaleBatch();
     if (this.#batch?.leases.length === MAX_JOBS_PER_ENTRY) void this.send(null);
     this.#batch ??= this.#beginBatch();
     this.#batch.leases.push([id, token]);
@@ -39,6 +42,7 @@ export class Completions {
    * no acknowledgements.
    */
   send(next: TakeRequest | null): Promise<KvResult> | null {
+    this.#dropStaleBatch();
     if (this.#batch === null) return null;
     const { leases, timer, sent } = this.#batch;
     this.#batch = null;
@@ -50,6 +54,15 @@ export class Completions {
     return result;
   }
 
+  /** Fails the acknowledgements of an earlier subject, which must not be sent as another user. */
+  #dropStaleBatch(): void {
+    const batch = this.#batch;
+    if (batch === null || batch.ended === this.#storedKey.client.ended) return;
+    this.#batch = null;
+    batch.timer.cancel();
+    batch.sent(Promise.reject(batch.ended.reason));
+  }
+
   #beginBatch(): Batch {
     let sent: Batch['sent'] = () => {};
     const lost = new Promise<KvResult>((resolve) => {
@@ -57,6 +70,7 @@ export class Completions {
     }).then((result) => new Set(valuesOf((result.kind === 'results' && result.results[2]) || result)));
     return {
       leases: [],
+      ended: this.#storedKey.client.ended,
       timer: this.#storedKey.client.clock.setTimer(0, () => void this.send(null)),
       lost,
       sent,
