@@ -100,16 +100,30 @@ describe('the output of a handler', () => {
     expect(written[1000]?.slice(1048 * line.length)).toMatch(/^\nsmalti: .* dropped\n$/);
   });
 
-  it('leaves no chain of wrappers if an action patches the stream, and restores it after an await', () => {
+  it('calls the callbacks of dropped writes', async () => {
     const out = createStream([]);
     const held = new HeldOutput([out]);
-    const { write } = out;
-    out.write = () => true;
+    const done = vi.fn();
+    out.write('x'.repeat(16 * 1024 * 1024));
+    for (let i = 0; i < 3; i++) out.write('dropped', done);
     held.release();
-    out.write = write;
-    new HeldOutput([out]).release();
-    expect(out.write).toBe(Writable.prototype.write);
+    await nextTurn();
+    expect(done).toHaveBeenCalledTimes(3);
   });
+
+  it.each(['plain', 'bound'])(
+    'leaves no chain of wrappers if an action restores the %s method after an await',
+    (kind) => {
+      const out = createStream([]);
+      const held = new HeldOutput([out]);
+      const write = kind === 'bound' ? out.write.bind(out) : out.write;
+      out.write = () => true;
+      held.release();
+      out.write = write;
+      new HeldOutput([out]).release();
+      expect(out.write).toBe(Writable.prototype.write);
+    },
+  );
 
   it('passes through the wrapper of a library that the handler has loaded', () => {
     const written: string[] = [];

@@ -36,6 +36,8 @@ const replacedWrites = new WeakMap<object, OutputStream['write']>();
 export class HeldOutput {
   readonly #targets: readonly Target[];
   readonly #writes: HeldWrite[] = [];
+  /** Counts the dropped writes of each callback. The console uses one callback for all its writes. */
+  readonly #droppedCounts = new Map<Callback, number>();
   #heldBytes = 0;
   #hasDropped = false;
   #isReleased = false;
@@ -69,6 +71,12 @@ export class HeldOutput {
       const own = rest.filter((write) => write.target === target);
       if (own.length > 0) send(join(target, own));
     }
+    // A stream that forwards its output waits for each callback.
+    for (const [done, count] of this.#droppedCounts)
+      process.nextTick(() => {
+        for (let i = 0; i < count; i++) done();
+      });
+    this.#droppedCounts.clear();
   };
 
   #intercept(stream: OutputStream): Target {
@@ -81,8 +89,13 @@ export class HeldOutput {
         return Reflect.apply(write, stream, args);
       const done = args.find((each) => typeof each === 'function') as Callback | undefined;
       if (!this.#hasDropped) this.#hold({ target, chunk: copyChunk(chunk, encoding), done });
+      else if (done) this.#droppedCounts.set(done, (this.#droppedCounts.get(done) ?? 0) + 1);
       return true;
     };
+    // A library often saves and restores `write.bind(stream)`. The replacement ignores `this`, so it can stay recognizable.
+    const bind = (_this: unknown, ...bound: unknown[]) =>
+      bound.length === 0 ? replacement : (...args: unknown[]) => replacement(...bound, ...args);
+    Object.defineProperty(replacement, 'bind', { value: bind });
     const isOwnWrite = Object.hasOwn(stream, 'write');
     const target: Target = {
       stream,
