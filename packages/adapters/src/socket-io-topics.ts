@@ -5,6 +5,7 @@
  * only these. A client has a limited number of subscriptions, so its further namespaces listen together to `<name>#/,shared` and
  * `<name>#/,shared#<id>`. Their uids end in `@<id>`, which shows the other servers where to send copies and responses.
  */
+import { AsyncResource } from 'node:async_hooks';
 import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { MessageType } from 'socket.io-adapter';
@@ -154,7 +155,12 @@ export class Subscription {
         continue;
       }
       try {
-        receive(decodeMessage(event.value) as Envelope);
+        // A listener's `enterWith` must not affect later messages.
+        new AsyncResource('SmaltiSocketIo').runInAsyncScope(
+          receive,
+          null,
+          decodeMessage(event.value) as Envelope,
+        );
       } catch (cause) {
         this.#reportProblem('could not handle a message', cause);
       }
