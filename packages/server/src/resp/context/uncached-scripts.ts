@@ -3,7 +3,7 @@ import type { KvCommand, KvResult, KvStep } from '@smalti/keyspace';
 /** Beyond either limit, the oldest scripts are dropped. */
 const MAX_UNCACHED_SCRIPTS = 500;
 const MAX_UNCACHED_BYTES = 8 * 1024 * 1024;
-/** Any other error comes from a valid script, which a group without free memory runs but does not cache. */
+/** Matches the errors of a script that does not compile. Any other error comes from a valid script, which a group without free memory runs but does not cache. */
 const COMPILE_ERROR_PATTERN = /^-ERR (?:Error compiling script|[\w ]+ shebang)/;
 
 /**
