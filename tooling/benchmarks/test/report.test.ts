@@ -86,7 +86,9 @@ test('systems that are offered the same rate are compared by their p99 latency',
 
 test("rounds that end at etcd's timeout are counted, and are in no figure", () => {
   const rounds = (...times: number[]) =>
-    times.map((ms) => new Map([['line', measured(ms, { isLeftOut: endsAtPublishTimeout(ms) })]]));
+    times.map(
+      (ms) => new Map([['line', measured(ms, { isLeftOut: endsAtPublishTimeout(ms, [7_000, 14_000]) })]]),
+    );
   const summary = summarizeRounds(
     row('ms', contender('sometimes'), contender('always')),
     new Map([

@@ -3,6 +3,7 @@ import { fillKeys } from '../load/run-load.ts';
 import { processorTime } from '../processor-time.ts';
 import { bareTransfer } from '../systems/bare-transfer.ts';
 import { EtcdMembers } from '../systems/etcd.ts';
+import { loopbackBytes } from '../systems/loopback.ts';
 import { type Members, untilCaughtUp } from '../systems/members.ts';
 import { SmaltiMembers } from '../systems/smalti.ts';
 import { BARE_TRANSFER, listEtcds } from './peers.ts';
@@ -22,16 +23,36 @@ export const SNAPSHOT_OFTEN = 1_000;
 /** The label of the result line that gives the time from the new member's first request for data until it is online. */
 const TRANSFER_LABEL = 'the transfer alone';
 
-/** Calls `what` and waits until the watched member has caught up. Returns the elapsed time and the CPU time of all members. */
+/** The heading of the CPU time of all members but the one that catches up. */
+export const PROVIDERS_CPU = "providers' CPU s";
+
+/** Calls `what` and waits until the watched member has caught up. Returns the elapsed time, the CPU time and the traffic. */
 export async function timeCatchUp(members: Members, what: () => void, operations: number): Promise<Measured> {
   const target = await members.leaderApplied();
-  const before = processorTime(members.pids);
-  const began = performance.now();
+  const read = () => ({
+    ms: performance.now(),
+    bytes: loopbackBytes(),
+    cpuMs: new Map(members.pids.map((pid) => [pid, processorTime([pid])])),
+  });
+  const before = read();
+  let after = before;
   what();
-  await untilCaughtUp(members, target);
-  const value = performance.now() - began;
-  const cpuUs = ((processorTime(members.pids) - before) * 1_000) / operations;
-  return { value, latency: null, cpuUs, loadUs: null, isLeftOut: members.wasStartDelayed?.() ?? false };
+  await untilCaughtUp(members, target, () => {
+    after = read();
+  });
+  const cpuMsOf = (pid: number): number => (after.cpuMs.get(pid) ?? 0) - (before.cpuMs.get(pid) ?? 0);
+  const cpuMs = members.pids.reduce((sum, pid) => sum + cpuMsOf(pid), 0);
+  return {
+    value: after.ms - before.ms,
+    latency: null,
+    cpuUs: (cpuMs * 1_000) / operations,
+    loadUs: null,
+    more: {
+      'MB sent': (after.bytes - before.bytes) / 1e6,
+      [PROVIDERS_CPU]: (cpuMs - cpuMsOf(members.watched.pid)) / 1_000,
+    },
+    isLeftOut: members.wasStartDelayed?.() ?? false,
+  };
 }
 
 type Scenario = (members: Members, size: RunSize) => Promise<Measured>;
@@ -50,7 +71,7 @@ function contenders(builds: readonly Build[], line: string, start: Start, scenar
         const whole = await scenario(members, size);
         const { transferMs = null } = members;
         const transfer =
-          transferMs === null ? [] : [[TRANSFER_LABEL, { ...whole, value: transferMs }] as const];
+          transferMs === null ? [] : [[TRANSFER_LABEL, { ...whole, value: transferMs, more: {} }] as const];
         return new Map([[line, whole], ...transfer]);
       } finally {
         await members.close();

@@ -79,7 +79,7 @@ async function measure(
     await during(JOIN_LABEL, async () => {
       const target = await members.leaderApplied();
       members.join();
-      await untilCaughtUp(members, target, POLL_INTERVAL_MS);
+      await untilCaughtUp(members, target);
     });
     return measured;
   } finally {

@@ -63,6 +63,12 @@ export class Child {
     return !runningChildren.has(this);
   }
 
+  /** Calls `listener` with each further line of the process's standard error. */
+  onLogLine(listener: (line: string) => void): void {
+    const { stderr } = this.#process;
+    if (stderr !== null) createInterface({ input: stderr }).on('line', listener);
+  }
+
   signal(signal: NodeJS.Signals): void {
     this.#process.kill(signal);
   }

@@ -5,6 +5,7 @@ import { runLoad } from '../load/run-load.ts';
 import { makeScratch, removeScratch } from '../scratch.ts';
 import { Child, until, untilServed } from './child.ts';
 import type { Members } from './members.ts';
+import { StartLog } from './start-log.ts';
 
 /** The fields used from etcd's responses. */
 interface Status {
@@ -27,16 +28,17 @@ interface Member extends MemberAddress {
 /** The entries that etcd retains after a snapshot. If the log has fewer entries, a new member receives the log instead of a snapshot. */
 const KEPT_ENTRIES = 5_000;
 const DEFAULT_SNAPSHOT_EVERY = 100_000;
-const PUBLISH_TIMEOUT_MS = 7_000;
-/** This margin covers the start of the process and the repeated proposal. */
+/** This margin covers the repeated proposal. */
 const PUBLISH_MARGIN_MS = 300;
+/** A member that times out more often is busy with a long transfer, and does not idle. */
+const MAX_IDLE_TIMEOUTS = 2;
 
 /**
- * Returns true if a catch-up of this duration ended right after a publish timeout. A starting member serves clients only once it has
- * published its addresses through the log. If it misses that entry, it idles until the timeout, and then proposes the entry again.
+ * Returns true if a catch-up ended right after a publish timeout. A starting member serves clients only once it has published its
+ * addresses through the log. If it misses that entry, it idles for 7 s, and then proposes the entry again.
  */
-export function endsAtPublishTimeout(ms: number): boolean {
-  return ms >= PUBLISH_TIMEOUT_MS && ms % PUBLISH_TIMEOUT_MS < PUBLISH_MARGIN_MS;
+export function endsAtPublishTimeout(endMs: number, timeoutsMs: readonly number[]): boolean {
+  return timeoutsMs.slice(0, MAX_IDLE_TIMEOUTS).some((ms) => endMs >= ms && endMs - ms < PUBLISH_MARGIN_MS);
 }
 
 /** An etcd cluster with one process per member, on loopback and disk. */
@@ -48,8 +50,7 @@ export class EtcdMembers implements Members {
   readonly #members: Member[] = [];
   #leaderIndex = 0;
   #watchedIndex = 2;
-  /** When the watched member joined or restarted; null if it has done neither. */
-  #watchedStartedAt: number | null = null;
+  startLog: StartLog | null = null;
   #joinerPorts: MemberAddress = { name: '', client: 0, peer: 0 };
 
   private constructor(program: string, snapshotEvery: number | null) {
@@ -95,9 +96,9 @@ export class EtcdMembers implements Members {
   }
 
   wasStartDelayed(): boolean {
-    return (
-      this.#watchedStartedAt !== null && endsAtPublishTimeout(performance.now() - this.#watchedStartedAt)
-    );
+    if (this.startLog === null) return false;
+    const timeoutsMs = this.startLog.findAll(/failed to publish local member/).map(({ ms }) => ms);
+    return endsAtPublishTimeout(this.startLog.lastMs, timeoutsMs);
   }
 
   pause(): void {
@@ -113,9 +114,8 @@ export class EtcdMembers implements Members {
   }
 
   restart(): void {
-    this.#watchedStartedAt = performance.now();
     const member = this.#members[this.#watchedIndex];
-    if (member !== undefined) member.child = new Child(this.#program, member.args);
+    if (member !== undefined) member.child = this.#launch(member.args, true);
   }
 
   async compactLogs(): Promise<void> {
@@ -153,7 +153,6 @@ export class EtcdMembers implements Members {
   }
 
   join(): void {
-    this.#watchedStartedAt = performance.now();
     this.#watchedIndex = this.#members.length;
     this.#startMember([...this.#members, this.#joinerPorts], this.#watchedIndex, 'existing');
   }
@@ -207,11 +206,18 @@ export class EtcdMembers implements Members {
       ...['--listen-client-urls', url(client), '--advertise-client-urls', url(client)],
       ...['--listen-peer-urls', url(peer), '--initial-advertise-peer-urls', url(peer)],
       ...['--initial-cluster', places.map((each) => `${each.name}=${url(each.peer)}`).join(',')],
-      ...['--initial-cluster-state', state, '--logger', 'zap', '--log-level', 'error'],
+      ...['--initial-cluster-state', state, '--logger', 'zap'],
       ...(this.#snapshotEvery === null ? [] : ['--snapshot-count', String(this.#snapshotEvery)]),
       ...['--quota-backend-bytes', String(8 * 1024 ** 3)],
     ];
-    this.#members.push({ name, client, peer, args, child: new Child(this.#program, args) });
+    this.#members.push({ name, client, peer, args, child: this.#launch(args, state === 'existing') });
+  }
+
+  /** Only a member that joins or restarts logs more than errors. */
+  #launch(args: readonly string[], isWatched: boolean): Child {
+    const child = new Child(this.#program, [...args, '--log-level', isWatched ? 'info' : 'error']);
+    if (isWatched) this.startLog = new StartLog(child, 'published local member to cluster through raft');
+    return child;
   }
 
   async #fetchApplied(i: number): Promise<number> {

@@ -3,8 +3,6 @@
  * PATH is a checkout of Smalti, or etcd's program.
  * This program limits the loopback device, so it must run in a network namespace of its own.
  */
-import { execFileSync } from 'node:child_process';
-import { networkInterfaces } from 'node:os';
 import { createInterface } from 'node:readline';
 import { Redis } from 'ioredis';
 import { connectSmalti } from 'smalti';
@@ -13,6 +11,7 @@ import { FULL_COMPACTION, SNAPSHOT_OFTEN, timeCatchUp } from '../rows/catch-up.t
 import type { Measured } from '../rows/row.ts';
 import { bareTransfer } from './bare-transfer.ts';
 import { EtcdMembers } from './etcd.ts';
+import { loopbackBytes, openPrivateLoopback } from './loopback.ts';
 import type { Members } from './members.ts';
 import { SmaltiMembers } from './smalti.ts';
 
@@ -24,15 +23,6 @@ export interface JoinTask {
 const WRITERS = 8;
 const [system, shareText, path = ''] = process.argv.slice(2);
 const dataShare = Number(shareText);
-
-function runCommand(line: string): string {
-  const [program = '', ...args] = line.split(' ');
-  return execFileSync(program, args, { encoding: 'utf8' });
-}
-
-function sentBytes(): number {
-  return JSON.parse(runCommand('ip -json -statistics link show lo'))[0].stats64.tx.bytes;
-}
 
 async function fill(write: (batch: ShopBatch) => Promise<unknown>): Promise<void> {
   const batches = shopBatches(dataShare);
@@ -65,23 +55,13 @@ async function startFilledEtcd(): Promise<Members> {
   return members;
 }
 
-async function measureOnLink(
-  { mbitPerSecond }: JoinTask,
-  measure: () => Promise<Measured>,
-): Promise<Measured> {
-  // The burst must hold a packet, which has up to 64 KiB on this device.
-  if (mbitPerSecond !== null)
-    runCommand(`tc qdisc add dev lo root tbf rate ${mbitPerSecond}mbit burst 128kb latency 50ms`);
-  const before = sentBytes();
-  const measured = await measure();
-  const more = { 'MB sent': (sentBytes() - before) / 1e6 };
-  if (mbitPerSecond !== null) runCommand('tc qdisc del dev lo root');
-  return { ...measured, more };
+async function timeBareTransfer(): Promise<Measured> {
+  const before = loopbackBytes();
+  const measured = await bareTransfer(bytes, items);
+  return { ...measured, more: { 'MB sent': (loopbackBytes() - before) / 1e6 } };
 }
 
-// In a new namespace, even the loopback device is down.
-if (Object.keys(networkInterfaces()).length > 0) throw new Error('run this program with unshare --net');
-runCommand('ip link set lo up');
+const withRate = openPrivateLoopback();
 const { items, bytes } = shopSize(dataShare);
 const members =
   system === 'bare' ? null : await (system === 'etcd' ? startFilledEtcd() : startFilledSmalti());
@@ -89,8 +69,8 @@ await members?.compactLogs();
 for await (const line of createInterface({ input: process.stdin })) {
   await members?.untilIdle();
   await members?.announceJoiner();
-  const measured = await measureOnLink(JSON.parse(line) as JoinTask, () =>
-    members === null ? bareTransfer(bytes, items) : timeCatchUp(members, () => members.join(), items),
+  const measured = await withRate((JSON.parse(line) as JoinTask).mbitPerSecond, () =>
+    members === null ? timeBareTransfer() : timeCatchUp(members, () => members.join(), items),
   );
   await members?.removeJoiner();
   process.stdout.write(`${JSON.stringify(measured)}\n`);

@@ -1,5 +1,6 @@
 import type { Endpoint } from '../load/load-task.ts';
 import { type Child, until } from './child.ts';
+import type { StartLog } from './start-log.ts';
 
 /** A cluster under comparison. The benchmark observes one follower or new member, called the watched member. */
 export interface Members {
@@ -13,7 +14,9 @@ export interface Members {
   readonly leading: Child;
   /** The watched member. */
   readonly watched: Child;
-  /** The time from a new member's first sync session until the last call of `applied`. Null or absent if it is unknown. */
+  /** The log of the last join or restart, or null if there was none. */
+  readonly startLog: StartLog | null;
+  /** The time from the watched member's first sync session until it was online. Null or absent if it is unknown. */
   readonly transferMs?: number | null;
   /** Returns true if the watched member, which has just caught up, has waited for a timeout since its start. */
   wasStartDelayed?(): boolean;
@@ -40,17 +43,30 @@ export interface Members {
 }
 
 const WAIT_TIMEOUT_MS = 600_000;
-/** The polling interval, long enough not to affect the measurement. */
 const POLL_INTERVAL_MS = 10;
 
-/** Resolves when the watched member has applied `target`, polling every `lookMs`. */
+/**
+ * Waits until the watched member has applied `target`, and calls `onEnd` at that moment. A starting member gets no request until it logs
+ * that it serves clients. If its status then shows that it still lags, it is polled, and `onEnd` is called again.
+ */
 export async function untilCaughtUp(
-  members: Members,
+  members: Pick<Members, 'watched' | 'startLog' | 'applied'>,
   target: number,
-  lookMs = POLL_INTERVAL_MS,
+  onEnd: () => void = () => {},
 ): Promise<void> {
-  const { watched } = members;
-  const there = async (): Promise<boolean> => watched.hasEnded || (await members.applied()) >= target;
-  await until('a member catches up', there, lookMs, WAIT_TIMEOUT_MS);
+  const { watched, startLog } = members;
+  const hasApplied = async (): Promise<boolean> => (await members.applied()) >= target;
+  if (startLog !== null) {
+    await startLog.ended;
+    onEnd();
+    if (await hasApplied().catch(() => false)) return;
+  }
+  await until(
+    'a member catches up',
+    async () => watched.hasEnded || hasApplied(),
+    POLL_INTERVAL_MS,
+    WAIT_TIMEOUT_MS,
+  );
   if (watched.hasEnded) throw new Error(`the member has exited: ${watched.outputTail}`);
+  onEnd();
 }

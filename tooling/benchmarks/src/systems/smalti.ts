@@ -6,6 +6,7 @@ import { NODE_OPTIONS } from '../node-options.ts';
 import { makeScratch, removeScratch } from '../scratch.ts';
 import { Child, until, untilServed } from './child.ts';
 import type { Members } from './members.ts';
+import { StartLog } from './start-log.ts';
 
 /** This checkout. */
 export const ROOT = join(import.meta.dirname, '../../../..');
@@ -45,7 +46,6 @@ interface Status {
   readonly applied: number;
   readonly log: { readonly first: number };
   readonly checkpoints: { readonly cutting: object | null; readonly waiting: number | null };
-  readonly sync: { readonly session: object | null } | null;
 }
 
 interface Ports {
@@ -74,9 +74,7 @@ export class SmaltiMembers implements Members {
   /** The number of nodes that were ever started, so that no id is used twice. */
   #startedCount = 0;
   #joinerPorts: Ports = { resp: 0, http: 0, listen: 0 };
-  /** The time at which a new member's status first showed a sync session. Null before that, and undefined if no member has joined. */
-  #syncSeenAt: number | null | undefined;
-  transferMs: number | null = null;
+  startLog: StartLog | null = null;
 
   private constructor({ root = ROOT, program = programOf(root), config = {} }: SmaltiSettings) {
     this.#program = program;
@@ -86,16 +84,7 @@ export class SmaltiMembers implements Members {
       writeFileSync(path, content, { mode: 0o600 });
       return path;
     }) as [string, string, string];
-    this.#flags = [
-      '--key-file',
-      key,
-      '--admin-token-file',
-      token,
-      '--config',
-      configuration,
-      '--log-level',
-      'error',
-    ];
+    this.#flags = ['--key-file', key, '--admin-token-file', token, '--config', configuration];
   }
 
   static async start(settings: SmaltiSettings = {}): Promise<SmaltiMembers> {
@@ -127,11 +116,15 @@ export class SmaltiMembers implements Members {
   }
 
   async applied(): Promise<number> {
-    const { online, applied, sync } = await this.#fetchStatus(this.#watchedIndex);
-    if (this.#syncSeenAt === null && sync?.session) this.#syncSeenAt = performance.now();
-    if (typeof this.#syncSeenAt === 'number') this.transferMs = performance.now() - this.#syncSeenAt;
+    const { online, applied } = await this.#fetchStatus(this.#watchedIndex);
     if (!online) throw new Error('it is not online');
     return applied;
+  }
+
+  get transferMs(): number | null {
+    if (this.startLog === null) return null;
+    const [first] = this.startLog.findAll(/starting a .* sync session/);
+    return first === undefined ? null : this.startLog.lastMs - first.ms;
   }
 
   get leading(): Child {
@@ -158,7 +151,7 @@ export class SmaltiMembers implements Members {
 
   restart(): void {
     const node = this.#nodes[this.#watchedIndex];
-    if (node !== undefined) node.child = this.#launch(node.args);
+    if (node !== undefined) node.child = this.#launch(node.args, true);
   }
 
   /** Writes one key. */
@@ -224,7 +217,6 @@ export class SmaltiMembers implements Members {
   join(): void {
     const others = this.#nodes.map((node) => `127.0.0.1:${node.listen}`).join(',');
     this.#watchedIndex = this.#nodes.length;
-    this.#syncSeenAt = null;
     this.#startNode(`n${++this.#startedCount}`, this.#joinerPorts, ['--join', others]);
   }
 
@@ -240,11 +232,6 @@ export class SmaltiMembers implements Members {
       return removed.ok;
     });
     rmSync(join(this.#directory, id), { recursive: true });
-  }
-
-  /** Describes how the watched member catches up. */
-  async describeCatchUp(): Promise<string> {
-    return JSON.stringify((await this.#fetchStatus(this.#watchedIndex)).sync);
   }
 
   async close(): Promise<void> {
@@ -283,11 +270,15 @@ export class SmaltiMembers implements Members {
       `127.0.0.1:${place[flag]}`,
     ]);
     const args = ['--id', id, ...places, ...flags, ...this.#flags, '--data', join(this.#directory, id)];
-    this.#nodes.push({ id, args, ...place, child: this.#launch(args) });
+    this.#nodes.push({ id, args, ...place, child: this.#launch(args, flags.includes('--join')) });
   }
 
-  #launch(args: readonly string[]): Child {
-    return new Child(process.execPath, [this.#program, 'node', ...args], { NODE_OPTIONS });
+  /** Only a member that joins or restarts logs more than errors. */
+  #launch(args: readonly string[], isWatched: boolean): Child {
+    const level = ['--log-level', isWatched ? 'info' : 'error'];
+    const child = new Child(process.execPath, [this.#program, 'node', ...args, ...level], { NODE_OPTIONS });
+    if (isWatched) this.startLog = new StartLog(child, 'online');
+    return child;
   }
 
   async #fetchStatus(i: number): Promise<Status> {
