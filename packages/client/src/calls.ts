@@ -142,6 +142,7 @@ export class Calls {
   readonly #withheld = new Map<Call, number>();
   /** Counts the writes that were sent, without their repetitions. */
   #writeCount = 0;
+  #isClosing = false;
   /** The calls whose callers are waiting. */
   readonly #pending = new InFlightMap<number, Call>();
   /**
@@ -249,12 +250,10 @@ export class Calls {
     });
   }
 
-  /** Waits for the pending writes, as long as they make progress. Withheld queries fail first, because writes may wait behind them. */
+  /** Waits for the pending writes, as long as they make progress. */
   async flush(): Promise<void> {
     const { clock, link } = this.#deps;
-    for (const call of this.#pending.values())
-      if (this.#backoffMs(call) > 0)
-        this.#fail(call, new SmaltiError('GROUP_CLOSED', 'close() was called on this client'));
+    this.#isClosing = true;
     for (let left = Number.POSITIVE_INFINITY; this.#openWriteCount > 0 && this.#openWriteCount < left; ) {
       left = this.#openWriteCount;
       await this.#writeEnded.until(clock, () => this.#openWriteCount === 0, MAX_FLUSH_IDLE_MS);
@@ -341,11 +340,19 @@ export class Calls {
       if (call.timeoutMs === undefined && now >= defaultDeadline(this.#deps.link, since)) this.#expire(call);
     }
     this.#deps.backoff.sweep();
+    if (this.#isClosing) this.#failWithheld();
     this.#resendDue();
     // A query must follow the earlier writes.
     if (this.#resends.size === 0) this.#releaseWithheld();
     this.#sendWaiting(this.#orderedLane);
     this.#sendWaiting(this.#weakReadLane);
+  }
+
+  /** A closing client waits for its writes, which may wait behind withheld queries. */
+  #failWithheld(): void {
+    for (const call of this.#pending.values())
+      if (this.#backoffMs(call) > 0)
+        this.#fail(call, new SmaltiError('GROUP_CLOSED', 'close() was called on this client'));
   }
 
   #resendDue(): void {
