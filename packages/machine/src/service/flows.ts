@@ -125,7 +125,7 @@ interface FlowsDeps {
 
 /**
  * A fair queue for the commands, or the queries, of a service. A *flow* is one source's calls of one handler. Its calls are *quick*, and run
- * in arrival order, unless its last run was costly. Costly calls take turns: first among the lanes, then among the flows of a lane. So a
+ * in arrival order, unless its last run was costly or it has a backlog. Costly calls take turns: first among the lanes, then among the flows of a lane. So a
  * handler with many callers gets no more turns than another.
  *
  * A call is classified when it reaches the front, so listing the next calls takes no longer in a long queue.
@@ -157,7 +157,10 @@ export class Flows<Item> {
     if (handler === undefined) return null;
     const flow = handler.bySource.get(call.caller || source);
     const lane = flow?.lane ?? handler.short;
-    const isCostly = flow?.isCostly || (lane === handler.short && handler.isCostlyForNewSources);
+    // A call that overtook its flow's backlog would end the turns of that backlog.
+    const hasBacklog = flow !== undefined && flow.waiters.size > 0;
+    const isCostly =
+      hasBacklog || flow?.isCostly || (lane === handler.short && handler.isCostlyForNewSources);
     const waitMs = this.#waitMsOf(lane);
     return (isCostly || waitMs > 0) && !this.#deps.isBarred(call) ? waitMs : null;
   }
