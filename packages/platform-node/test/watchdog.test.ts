@@ -108,7 +108,7 @@ describe('the output of a handler', () => {
     for (let i = 0; i < 3; i++) out.write('dropped', done);
     held.release();
     await nextTurn();
-    expect(done).toHaveBeenCalledTimes(3);
+    expect(done.mock.calls).toEqual([[null], [null], [null]]);
   });
 
   it.each(['plain', 'bound'])(

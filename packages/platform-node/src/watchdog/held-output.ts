@@ -4,6 +4,8 @@ const MAX_SEPARATE_WRITES = 1000;
 const MAX_HELD_BYTES = 16 * 1024 * 1024;
 /** Each write also counts with this size, which bounds their number. */
 const WRITE_OVERHEAD_BYTES = 128;
+/** An endless loop may pass a new callback with each write. Further ones are never called. */
+const MAX_DROPPED_CALLBACKS = 10_000;
 const DROP_NOTICE = '\nsmalti: a handler printed too much at once, so the rest of its output was dropped\n';
 
 type Callback = (error?: Error | null) => void;
@@ -74,7 +76,7 @@ export class HeldOutput {
     // A stream that forwards its output waits for each callback.
     for (const [done, count] of this.#droppedCounts)
       process.nextTick(() => {
-        for (let i = 0; i < count; i++) done();
+        for (let i = 0; i < count; i++) done(null);
       });
     this.#droppedCounts.clear();
   };
@@ -89,7 +91,8 @@ export class HeldOutput {
         return Reflect.apply(write, stream, args);
       const done = args.find((each) => typeof each === 'function') as Callback | undefined;
       if (!this.#hasDropped) this.#hold({ target, chunk: copyChunk(chunk, encoding), done });
-      else if (done) this.#droppedCounts.set(done, (this.#droppedCounts.get(done) ?? 0) + 1);
+      else if (done && this.#droppedCounts.size < MAX_DROPPED_CALLBACKS)
+        this.#droppedCounts.set(done, (this.#droppedCounts.get(done) ?? 0) + 1);
       return true;
     };
     // A library often saves and restores `write.bind(stream)`. The replacement ignores `this`, so it can stay recognizable.
