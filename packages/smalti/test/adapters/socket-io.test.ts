@@ -1,4 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { randomUUID } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -180,6 +181,17 @@ describe.each([
     a.io.serverSideEmit('note', '!');
     expect((await a.io.serverSideEmitWithAck('ask', '?')).sort()).toEqual(['b?', 'c?']);
     expect(notes.sort()).toEqual(['b!', 'c!']);
+  });
+
+  it('does not pass the async context that a listener enters on to later messages', async () => {
+    const { a, b, c } = await cluster();
+    const request = new AsyncLocalStorage<string>();
+    for (const { io } of [b, c]) {
+      io.on('enter', () => request.enterWith('entered'));
+      io.on('ask', (answer) => answer(request.getStore() ?? 'none'));
+    }
+    a.io.serverSideEmit('enter');
+    expect(await a.io.serverSideEmitWithAck('ask')).toEqual(['none', 'none']);
   });
 
   it('keeps namespaces and names apart, and knows the other servers in a namespace that was just created', async () => {
