@@ -83,6 +83,10 @@ export class IdlePacer implements Pacer {
     return ms < 1 ? 0 : ms;
   }
 
+  idleMs(): number {
+    return this.#loopTimes.idleMs();
+  }
+
   extendSlice(stepMs: number, sliceMs: number): boolean {
     if (this.#turnsToMeasure === 0) this.#measureTurn();
     this.#turnsToMeasure = MEASURED_TURNS;

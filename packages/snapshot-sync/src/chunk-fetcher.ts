@@ -19,6 +19,12 @@ const PLACEHOLDER_SPAN = { first: 0, last: 0 };
 /** The smallest request to a slow peer, and the first request to any peer, as fractions of the maximum batch size. */
 const MIN_BATCH_SHARE = 1 / 32;
 const FIRST_BATCH_SHARE = 1 / 8;
+/**
+ * Requests stop growing at `WARM_UP_BATCH_BYTES` until `WARM_UP_BYTES` have arrived. The runtime needs that much to notice a slow link,
+ * and all that is requested before is sent uncompressed.
+ */
+const WARM_UP_BATCH_BYTES = 128 * 1024;
+const WARM_UP_BYTES = 6 * 1024 * 1024;
 /** The remaining chunks are divided among all peers, but not into batches smaller than this. */
 const MIN_BATCH_CHUNKS = 16;
 
@@ -164,7 +170,8 @@ export class ChunkFetcher {
     // Double the batch size only if the response time would stay well within the silence timeout. A small response says nothing about
     // speed.
     const quick = inTime && 2 * bytes >= request.bytes && now - request.sentAt <= cx.timing.electionMs / 4;
-    if (wrong === null) this.#peers.good(sender, quick);
+    const mayGrow = request.bytes < WARM_UP_BATCH_BYTES || missingChunks.fetchedBytes >= WARM_UP_BYTES;
+    if (wrong === null) this.#peers.good(sender, quick && mayGrow);
     else this.penalizePeer(sender, wrong, missingChunks, cx);
   }
 

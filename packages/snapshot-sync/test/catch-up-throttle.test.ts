@@ -57,3 +57,14 @@ it('in an idle group, the cap costs at most two heartbeats', () => {
   };
   expect(took(KIB) - took(0)).toBeLessThanOrEqual(2 * TIMING.heartbeatMs);
 });
+
+it('requests stay small while the runtime decides on compression', () => {
+  const harness = new Harness({ source: SOURCE, checkpoints: [CHECKPOINT] });
+  harness.add('leader');
+  harness.joiner.start();
+  harness.runTo(0.5);
+  const sizes = harness.delivered.flatMap(({ message }) =>
+    message.type === 'fetch' ? message.maxBytes : [],
+  );
+  expect(Math.max(...sizes)).toBe(128 * KIB);
+});

@@ -195,7 +195,7 @@ describe('peer selection', () => {
   });
 
   it('increases the batch size while peers respond quickly', () => {
-    const checkpoint = checkpointAt(SOURCE[499], 60_000);
+    const checkpoint = checkpointAt(SOURCE[499], 80_000);
     const harness = new Harness({ source: SOURCE, checkpoints: [checkpoint] });
     harness.add('quick').bytesPerMs = 50_000;
     harness.add('slow').bytesPerMs = 100;

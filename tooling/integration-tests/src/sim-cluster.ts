@@ -58,6 +58,8 @@ export interface SimClusterOptions<Machine> {
   readonly sync?: (id: string) => readonly AnyStateSync[];
   /** Returns true if a node has a compressor. By default none has. */
   readonly compresses?: (id: string) => boolean;
+  /** Returns the idle time of the nodes' event loops. By default their platforms report none. */
+  readonly idleMs?: () => number;
   /** Makes {@link SimCluster.tap} inspect all messages. */
   readonly tap?: WireTapOptions;
   readonly bonds?: Partial<BondLimits>;
@@ -110,7 +112,18 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> extends 
     const store = await this.#openStore(id, old?.data ?? null);
     const logger = this.#options.logger?.(id) ?? silentLogger;
     const compressing = this.#options.compresses?.(id) && { compressor: inlineCompressor(ports.scheduler) };
-    const platform = { ...ports, ...compressing, logger, meter: silentMeter, heap: this.#options.heap?.(id) };
+    const { idleMs } = this.#options;
+    const pacing = idleMs && {
+      scheduler: { ...ports.scheduler, pacer: { worked() {}, waitMs: () => 0, idleMs } },
+    };
+    const platform = {
+      ...ports,
+      ...compressing,
+      ...pacing,
+      logger,
+      meter: silentMeter,
+      heap: this.#options.heap?.(id),
+    };
     const bare = this.hub.transport(address, ports);
     const transport = this.#options.tap === undefined ? bare : this.tap.wrap(bare, id);
     const node = createNode({ network: toNetworkId('test'), platform, store, transport });

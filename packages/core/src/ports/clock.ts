@@ -50,4 +50,9 @@ export interface Pacer {
    * @param sliceMs the time since the slice began.
    */
   extendSlice?(stepMs: number, sliceMs: number): boolean;
+  /**
+   * Returns the total milliseconds that the event loop has spent waiting for events. A node that catches up declines compression while
+   * it does not wait. Without this method, it always accepts compression.
+   */
+  idleMs?(): number;
 }

@@ -116,6 +116,10 @@ export class CatchUp {
     this.#session?.onBytesArriving(peer);
   }
 
+  recordMessage(plainBytes: number, wireBytes: number): void {
+    this.#session?.recordMessage(plainBytes, wireBytes);
+  }
+
   requestPoll(): void {
     this.#session?.requestPoll();
   }

@@ -17,6 +17,7 @@ import type {
 } from '@smalti/core';
 import type { AnyStateSync, SyncStatus } from '../api/sync.ts';
 import { UNSTORED_PROGRESS_FACTOR } from './bounds.ts';
+import { CompressionDemand } from './compression/compression-demand.ts';
 import { createContext } from './contexts.ts';
 import { cannotSyncError, errorMessage, revokedError } from './errors.ts';
 import type { HostContext } from './host-context.ts';
@@ -69,6 +70,8 @@ export class HostedSession {
   readonly #fallbackTimer: StallTimer;
   readonly #startedAt: number;
   readonly #arrivingAt = new Map<PeerId, number>();
+  /** Null if the platform has no compressor, or does not report idle time. */
+  readonly #compressionDemand: CompressionDemand | null;
   #session: SyncSession<never, unknown> | null = null;
   /** The checkpoint whose chunks are being fetched. */
   #expectedCheckpoint: ExpectedCheckpoint | null = null;
@@ -83,13 +86,15 @@ export class HostedSession {
 
   constructor(codecs: StrategyCodecs, engineSession: EngineSession, host: HostContext, owner: SessionHost) {
     const { port } = host;
-    const { clock } = port.platform;
+    const { clock, compressor, scheduler } = port.platform;
     const { stallMs, fallbackMs, counters } = owner;
     this.#host = host;
     this.#codecs = codecs;
     this.#engineSession = engineSession;
     this.#owner = owner;
     this.#startedAt = clock.now();
+    const idleMs = scheduler.pacer?.idleMs?.bind(scheduler.pacer);
+    this.#compressionDemand = compressor && idleMs ? new CompressionDemand(() => clock.now(), idleMs) : null;
     this.#highestVerified = engineSession.view.end.index;
     this.#instance = new StrategyInstance(codecs.name, 'session', host, {
       poll: () => this.#poll(),
@@ -267,6 +272,13 @@ export class HostedSession {
     }, bytes);
   }
 
+  /** Decides on compression as soon as a message arrives, so that the decision applies to the requests that the message causes. */
+  recordMessage(plainBytes: number, wireBytes: number): void {
+    if (this.#isEnded || this.#compressionDemand === null) return;
+    this.#compressionDemand.recordMessage(plainBytes, wireBytes);
+    this.#host.peers.setWantsCompression(this.#compressionDemand.isWanted);
+  }
+
   /** Counts the bytes of a slow message as progress. */
   onBytesArriving(peer: PeerId): void {
     if (this.#isEnded) return;
@@ -294,6 +306,7 @@ export class HostedSession {
     this.#unstoredProgressTimer.stop();
     this.#fallbackTimer.stop();
     this.#instance.end();
+    this.#host.peers.setWantsCompression(true);
     this.#expectedCheckpoint?.stop();
     if (this.#session !== null) this.#close();
   }

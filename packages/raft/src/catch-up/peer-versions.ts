@@ -37,6 +37,7 @@ export class PeerVersions {
    * A member stays in the set while it is disconnected.
    */
   readonly #peersNeedingEntries = new Set<PeerId>();
+  #wantsCompression = true;
 
   constructor(port: SyncPort, warnings: LimitedWarnings, own: OwnStrategies) {
     this.#port = port;
@@ -46,13 +47,20 @@ export class PeerVersions {
 
   bonded(peer: PeerId): void {
     this.#peerOffers.set(peer, { offers: null, askedAt: Number.NEGATIVE_INFINITY, warned: new Set() });
-    this.#port.offer(peer, this.#ownStrategies.offers, false);
+    this.#sendOffers(peer, false);
   }
 
   unbonded(peer: PeerId): void {
     this.#peerOffers.delete(peer);
     if (this.#peersNeedingEntries.has(peer) && !this.#port.isMember(peer))
       this.#peersNeedingEntries.delete(peer);
+  }
+
+  /** Offers this node's compression codecs to all peers, or withdraws them. */
+  setWantsCompression(isWanted: boolean): void {
+    if (isWanted === this.#wantsCompression) return;
+    this.#wantsCompression = isWanted;
+    for (const peer of this.#peerOffers.keys()) this.#sendOffers(peer, false);
   }
 
   /** Records a peer's offers, and ignores invalid ones. */
@@ -72,7 +80,7 @@ export class PeerVersions {
     )
       this.#peersNeedingEntries.delete(sender);
     else this.#peersNeedingEntries.add(sender);
-    if (ask) this.#port.offer(sender, this.#ownStrategies.offers, false);
+    if (ask) this.#sendOffers(sender, false);
   }
 
   /**
@@ -192,6 +200,10 @@ export class PeerVersions {
     const now = this.#port.platform.clock.now();
     if (now - known.askedAt < this.#port.timing.electionMs) return;
     known.askedAt = now;
-    this.#port.offer(peer, this.#ownStrategies.offers, true);
+    this.#sendOffers(peer, true);
+  }
+
+  #sendOffers(peer: PeerId, ask: boolean): void {
+    this.#port.offer(peer, this.#ownStrategies.offers, ask, this.#wantsCompression);
   }
 }

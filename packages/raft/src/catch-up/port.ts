@@ -71,6 +71,8 @@ export interface SyncEnvelope {
   readonly strategy: string;
   readonly version: number;
   readonly bytes: Uint8Array;
+  /** The size of a received message before decompression. */
+  readonly wireBytes?: number;
   /** Set if a received message could not be decompressed. `bytes` must then not be decoded. */
   readonly error?: Error | undefined;
 }
@@ -123,8 +125,11 @@ export interface SyncPort extends Pick<GroupContext, 'platform' | 'wake' | 'fail
    * compressed, because a session waits for the replies to its own.
    */
   send(to: PeerId, envelope: SyncEnvelope, role: SyncRole): boolean;
-  /** Sends this node's offers (supported strategies and versions) on the control lane. With `ask`, the peer replies with its own. */
-  offer(to: PeerId, offers: readonly SyncOffer[], ask: boolean): void;
+  /**
+   * Sends this node's offers (supported strategies and versions) on the control lane. With `ask`, the peer replies with its own. The peer
+   * may compress its messages only if the last offers were sent with `wantsCompression`.
+   */
+  offer(to: PeerId, offers: readonly SyncOffer[], ask: boolean, wantsCompression: boolean): void;
   /** Returns true while a slow command keeps this leader from appending. The group is woken afterwards. */
   holdsLog?(): boolean;
   /** Proposes entries, if this node leads. */

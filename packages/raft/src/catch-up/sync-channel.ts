@@ -3,7 +3,7 @@ import type { GroupMessage } from '@smalti/wire';
 import type { Platform } from '../api/options.ts';
 import type { PeerWire } from '../peers/peer-wire.ts';
 import { MAX_INBOX_BYTES, MESSAGE_OVERHEAD_BYTES } from './bounds.ts';
-import { CompressionPolicy } from './compression-policy.ts';
+import { CompressionPolicy } from './compression/compression-policy.ts';
 import type { SyncEnvelope } from './port.ts';
 import type { SyncHost } from './sync-host.ts';
 
@@ -53,8 +53,9 @@ export class SyncChannel {
     this.#deps = deps;
   }
 
-  /** Receives the codecs that the peer can decompress. Releases up to 0.3.0 offer none. */
+  /** Receives the codecs that the peer accepts. It offers none while it wants no compression, or if it runs a release up to 0.3.0. */
   setPeerCodecs(codecs = ''): void {
+    if (codecs === '') this.#compressionPolicy.recordDeclined();
     const offered = codecs.split(' ');
     this.#compressionCodec = this.#deps.platform.compressor?.codecs.find((codec) => offered.includes(codec));
   }
@@ -179,12 +180,13 @@ export class SyncChannel {
   }
 
   #deliverInboxHead(message: SyncMessage, error?: Error): void {
-    this.#inboxBytes -= queuedSize(this.#inbox.shift() as SyncMessage);
-    this.#deliver(message, error);
+    const received = this.#inbox.shift() as SyncMessage;
+    this.#inboxBytes -= queuedSize(received);
+    this.#deliver(message, error, received.bytes.length);
   }
 
-  #deliver({ strategy, version, bytes }: SyncMessage, error?: Error): void {
-    this.#deps.host()?.received(this.#bond.peer.id, { strategy, version, bytes, error });
+  #deliver({ strategy, version, bytes }: SyncMessage, error?: Error, wireBytes = bytes.length): void {
+    this.#deps.host()?.received(this.#bond.peer.id, { strategy, version, bytes, wireBytes, error });
   }
 }
 

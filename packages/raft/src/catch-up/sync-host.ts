@@ -149,7 +149,8 @@ export class SyncHost {
   /** Receives a peer's message, and takes ownership of its bytes. */
   received(sender: PeerId, envelope: SyncEnvelope): void {
     if (this.#closed) return;
-    const { strategy, version } = envelope;
+    const { strategy, version, bytes, wireBytes = bytes.length } = envelope;
+    this.#catchUp.recordMessage(bytes.length, wireBytes);
     const provider = this.#providers.get(strategy);
     if (provider === undefined) {
       const name = isStrategyName(strategy) ? strategy : 'with an invalid name';

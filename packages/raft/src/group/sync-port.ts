@@ -48,8 +48,8 @@ export function createSyncPort(group: GroupComponents, replica: ReplicaComponent
       const bond = bonds.latestWithId(to);
       return bond !== undefined && group.syncChannels.forBond(bond).send(envelope, role === 'provider');
     },
-    offer: (to, offers, ask) => {
-      const codecs = group.platform.compressor?.codecs.join(' ');
+    offer: (to, offers, ask, wantsCompression) => {
+      const codecs = wantsCompression && group.platform.compressor?.codecs.join(' ');
       const bond = bonds.latestWithId(to);
       if (bond !== undefined)
         wire.sendControl(bond, { type: 'sync-offers', offers, ask, ...(codecs && { codecs }) });

@@ -181,6 +181,21 @@ describe('sending', () => {
     expect(harness.countPlain(100_000)).toBe(0);
   });
 
+  it.each([
+    [5, 8],
+    [6, 0],
+  ])(
+    'to a receiver that has declined before, a receipt within %i ms tries %i plain messages',
+    (delayMs, count) => {
+      const harness = new ChannelHarness('');
+      harness.channel.setPeerCodecs('zstd');
+      harness.send(1, 200_000, false);
+      harness.now += delayMs;
+      harness.channel.recordReceipt(1);
+      expect(harness.countPlain(100_000)).toBe(count);
+    },
+  );
+
   it('tries plain messages ever more rarely on a link of 200 Mbit/s', () => {
     const harness = new ChannelHarness();
     const trialsAtMib: number[] = [];
@@ -241,7 +256,7 @@ describe('receiving', () => {
     expect(harness.delivered).toEqual([]);
     harness.finish(5000);
     expect(harness.delivered).toMatchObject([
-      { version: 1, bytes: { length: 5000 }, error: undefined },
+      { version: 1, bytes: { length: 5000 }, wireBytes: 10, error: undefined },
       { version: 2, bytes: { length: 10 }, error: undefined },
     ]);
   });

@@ -15,10 +15,11 @@ describe.each([
   ['snapshot sync', snapshotSync],
 ] as const)('%s', (_, strategy) => {
   /** Returns a cluster that holds the items, and a list that receives its sync messages. */
-  async function filled(compresses: (id: string) => boolean = () => true) {
+  async function filled(compresses: (id: string) => boolean = () => true, idleMs?: () => number) {
     const cluster = await new KvCluster({
       compresses,
-      sync: () => [strategy({ batchBytes: 64 * 1024 })],
+      ...(idleMs && { idleMs }),
+      sync: () => [strategy({ batchBytes: 64 * 1024, ...(idleMs && { requestsPerPeer: 1 }) })],
       join: { limits: { windowBytes: 1 } },
       tap: {},
     }).ready();
@@ -52,6 +53,32 @@ describe.each([
     expect(ofOld.filter(({ codec, receipt }) => codec !== undefined || receipt !== undefined)).toEqual([]);
     expect(sent.some(({ codec }) => codec !== undefined)).toBe(old === 'n2');
   });
+
+  it.each([
+    ['fast', 1e6, 'the session has ended'],
+    ['slow', 100, 'the session runs'],
+  ])(
+    'a busy receiver on a %s link of %i kB/s asks for compression when %s',
+    async (_, bytesPerMs, expected) => {
+      const { cluster } = await filled(undefined, () => 0);
+      cluster.sim.network.set({ bytesPerMs });
+      const offers: { codecs: string | undefined; receivedBytes: number }[] = [];
+      let receivedBytes = 0;
+      cluster.tap.arrive = (deliver, _lane, bytes) => {
+        const { body } = decodeMessage(bytes);
+        if (body.type === 'sync') receivedBytes += body.plainLength ?? body.bytes.length;
+        deliver();
+      };
+      cluster.tap.listen(({ from, to, body }) => {
+        if (from === 'r1' && to === 'n2' && body.type === 'sync-offers')
+          offers.push({ codecs: body.codecs, receivedBytes });
+      });
+      await cluster.untilEqual(await cluster.addReader('r1'), 30_000);
+      expect(offers.slice(-3).map(({ codecs }) => codecs)).toEqual(['deflate', undefined, 'deflate']);
+      const hasAll = (offers.at(-1)?.receivedBytes ?? 0) >= PLAIN_BYTES;
+      expect(hasAll ? 'the session has ended' : 'the session runs').toBe(expected);
+    },
+  );
 
   it('fetches a corrupt message again', async () => {
     const { cluster } = await filled();

@@ -161,8 +161,11 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'sync-kit/import-items',
   ],
   'bounds the compression of sync messages, for which no run has a compressor': [
+    'raft/compression-demand',
     'raft/compression-policy',
     'raft/sync-channel',
+    'snapshot-sync/chunk-fetcher:WARM_UP_BATCH_BYTES',
+    'snapshot-sync/chunk-fetcher:WARM_UP_BYTES',
   ],
   'bounds a discovery plugin, which no run has': ['core/discovery', 'raft/discovered-addresses'],
   'the wait for a restored node to add its peers, which the restore scenarios test': [

@@ -49,7 +49,14 @@ export class CompressionPolicy {
   #trialEndOffset = 0;
   #nextTrialOffset = 0;
   #trialEveryBytes = MIN_TRIAL_EVERY_BYTES;
+  /** The rate that starts a trial. */
+  #trialBytesPerMs = PROMISING_BYTES_PER_MS;
   #nextReceiptId = 1;
+
+  /** Records that the receiver has declined compression. It asks again if plain messages are too slow, so a trial needs more evidence. */
+  recordDeclined(): void {
+    this.#trialBytesPerMs = FAST_BYTES_PER_MS;
+  }
 
   shouldCompress(bytes: number): boolean {
     return bytes >= MIN_COMPRESSED_BYTES && this.#bytesUntilResume <= 0;
@@ -93,7 +100,7 @@ export class CompressionPolicy {
       this.#trialEveryBytes = MIN_TRIAL_EVERY_BYTES;
     } else if (
       this.#sentBytes >= this.#nextTrialOffset &&
-      reaches(PROMISING_BYTES_PER_MS, MIN_PROMISING_BYTES)
+      reaches(this.#trialBytesPerMs, MIN_PROMISING_BYTES)
     ) {
       this.#pauseForBytes(MIN_TRIAL_BYTES);
       this.#trialEndOffset = this.#sentBytes + MAX_TRIAL_BYTES;
