@@ -1,5 +1,5 @@
 import { SmaltiError, type SyncContext } from '@smalti/core';
-import { prependHeader } from '@smalti/core/internal';
+import { forwardingTo, prependHeader } from '@smalti/core/internal';
 import type { ChildMessage, Machine } from './child.ts';
 
 /** The context members that sync sessions and sync providers have in common. The outer context is the one that auto-sync itself receives. */
@@ -50,7 +50,9 @@ export function childContext<Cx extends ParentContext>(outer: Cx, child: number,
         const known = methods.get(key);
         if (known?.value === value) return known.method;
         const isCalling = calling.includes(String(key));
-        const method: unknown = isCalling ? guarded(target, value as Callback) : value.bind(target);
+        const method: unknown = isCalling
+          ? forwardingTo([value], guarded(target, value as Callback))
+          : value.bind(target);
         methods.set(key, { value, method });
         return method;
       },
@@ -59,7 +61,9 @@ export function childContext<Cx extends ParentContext>(outer: Cx, child: number,
   };
   let snapshots: { readonly of: object; readonly shown: object } | null = null;
   const own = {
-    sendTo: (peer: never, message: unknown) => outer.sendTo(peer, { child, message }),
+    sendTo: forwardingTo([outer.sendTo], (peer: never, message: unknown) =>
+      outer.sendTo(peer, { child, message }),
+    ),
     broadcast: (message: unknown) => outer.broadcast({ child, message }),
     start: (work: never, tag: string) => outer.start(work, `${child}/${tag}`),
     install: (...args: readonly unknown[]) => {
@@ -78,7 +82,7 @@ export function childContext<Cx extends ParentContext>(outer: Cx, child: number,
     get snapshots() {
       const of = outer.snapshots;
       if (of === null) return null;
-      if (snapshots?.of !== of) snapshots = { of, shown: facade(of, {}, ['get', 'put']) };
+      if (snapshots?.of !== of) snapshots = { of, shown: facade(of, {}, ['get', 'getMany', 'put']) };
       return snapshots.shown;
     },
     get maxMessageBytes() {

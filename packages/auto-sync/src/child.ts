@@ -1,5 +1,5 @@
 import type { AnyStateMachine, Codec, Logger, Settled, StateSync } from '@smalti/core';
-import { checkedCodec, isThenable, prependHeader, synchronous } from '@smalti/core/internal';
+import { checkedCodec, forwardingTo, isThenable, prependHeader, synchronous } from '@smalti/core/internal';
 
 /** A child strategy, with any message and machine types. */
 // biome-ignore lint/suspicious/noExplicitAny: contexts and messages go through to the strategy's own types
@@ -46,7 +46,11 @@ export function childCodec(strategies: readonly AnyStrategy[], version: number):
     return codec;
   };
   return {
-    encode: ({ child, message }) => prependHeader(Uint8Array.of(child), codecOf(child).encode(message)),
+    encode: forwardingTo(
+      codecs.map(({ encode }) => encode),
+      ({ child, message }: ChildMessage) =>
+        prependHeader(Uint8Array.of(child), codecOf(child).encode(message)),
+    ),
     decode: (bytes) => {
       const child = bytes[0];
       return { child: child as number, message: codecOf(child).decode(bytes.subarray(1)) };

@@ -21,6 +21,13 @@ export {
   type Transport,
   type TransportGroup,
 } from './building-blocks/transport/index.ts';
+export {
+  type BufferLoan,
+  BufferPool,
+  declareBorrower,
+  isBorrower,
+  retainBuffer,
+} from './codec/buffer-pool.ts';
 export { ByteReader, DecodeError, readSafeInteger } from './codec/byte-reader.ts';
 export { ByteWriter, writeSafeInteger } from './codec/byte-writer.ts';
 export { bytesCodec, type Codec, jsonCodec, textCodec, withoutCopies } from './codec/codec.ts';

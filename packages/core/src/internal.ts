@@ -27,6 +27,7 @@ export {
   synchronous,
   wrongResult,
 } from './building-blocks/validation/returned-values.ts';
+export { forwardingTo, lendTo } from './codec/buffer-pool.ts';
 export { decodeTrusted } from './codec/codec.ts';
 export { hasHeadroom, prependHeader } from './codec/headroom.ts';
 export { ownPieces } from './codec/own-bytes.ts';
@@ -94,6 +95,7 @@ export {
   checkedSnapshotStore,
   checkStoreSupports,
   storeCheckpointVersion,
+  supportsGetMany,
 } from './host/checked-plugins/checked-snapshot-store.ts';
 export { checkedTransport } from './host/checked-plugins/checked-transport.ts';
 export { loneHost, prepareAlone } from './host/checked-plugins/lone-service.ts';

@@ -1,6 +1,13 @@
 // A namespace import, because Node.js has zstd only since 22.15.
 import * as zlib from 'node:zlib';
-import type { CompressionCodec, Compressor, CompressorCallback, Scheduler } from '@smalti/core';
+import {
+  type CompressionCodec,
+  type Compressor,
+  type CompressorCallback,
+  declareBorrower,
+  retainBuffer,
+  type Scheduler,
+} from '@smalti/core';
 import { type CallArguments, callInPool } from './threads/system-calls.ts';
 import { ThreadClaim } from './threads/thread-claim.ts';
 
@@ -27,6 +34,8 @@ interface Format {
 type Formats = ReadonlyMap<CompressionCodec, Format>;
 
 const chunkSizeFor = (bytes: number): number => Math.min(bytes + MIN_OUTPUT_BYTES, MAX_OUTPUT_BYTES);
+/** Most data shrinks to less than a third. A larger output buffer would cause needless garbage collections. */
+const compressedSizeFor = ({ length }: Uint8Array): number => chunkSizeFor(Math.ceil(length / 3));
 // zlib accepts no limit of 0.
 const limitsFor = (maxBytes: number) => ({
   chunkSize: chunkSizeFor(maxBytes),
@@ -49,7 +58,7 @@ function runZlib(args: CallArguments<'zlib'>, done: Callback): void {
   };
   const runOnThread = (): void => {
     threadClaim ??= new ThreadClaim(null, true);
-    threadClaim.call('zlib', args, finish);
+    threadClaim.call('zlib', args, retaining(args[1], finish));
   };
   if (overdueJobCount > 0) {
     runOnThread();
@@ -67,17 +76,33 @@ function runZlib(args: CallArguments<'zlib'>, done: Callback): void {
     () => setImmediate(checkOverdue),
     MAX_POOL_WAIT_MS + args[1].length / MIN_BYTES_PER_MS,
   );
-  callInPool('zlib', args, (error, bytes) => {
-    clearTimeout(timer);
-    if (isOverdue) overdueJobCount -= 1;
-    finish(error, bytes);
-  });
+  callInPool(
+    'zlib',
+    args,
+    retaining<Callback>(args[1], (error, bytes) => {
+      clearTimeout(timer);
+      if (isOverdue) overdueJobCount -= 1;
+      finish(error, bytes);
+    }),
+  );
+}
+
+/** Retains a pooled input until the returned callback is called. Each run needs that, because the slower of two runs outlasts their job. */
+function retaining<Done extends (...args: never[]) => void>(
+  input: Uint8Array,
+  done: Done,
+): (...args: Parameters<Done>) => void {
+  const release = retainBuffer(input);
+  return (...args) => {
+    release?.();
+    done(...args);
+  };
 }
 
 // The gzip container has a CRC-32. The Adler-32 of zlib's own container misses some flipped bits in repetitive records.
 const DEFLATE: Format = {
   compress: (bytes, done) =>
-    runZlib(['gzip', bytes, { level: 1, chunkSize: chunkSizeFor(bytes.length) }], done),
+    runZlib(['gzip', bytes, { level: 1, chunkSize: compressedSizeFor(bytes) }], done),
   decompress: (bytes, maxBytes, done) => runZlib(['gunzip', bytes, limitsFor(maxBytes)], done),
 };
 
@@ -85,7 +110,7 @@ const ZSTD: Format = {
   compress(bytes, done) {
     const { ZSTD_c_compressionLevel, ZSTD_c_checksumFlag } = zlib.constants;
     const params = { [ZSTD_c_compressionLevel]: 1, [ZSTD_c_checksumFlag]: 1 };
-    runZlib(['zstdCompress', bytes, { params, chunkSize: chunkSizeFor(bytes.length) }], done);
+    runZlib(['zstdCompress', bytes, { params, chunkSize: compressedSizeFor(bytes) }], done);
   },
   decompress(bytes, maxBytes, done) {
     if (!isWholeZstdFrame(bytes)) throw new Error('it is not one whole frame with a checksum');
@@ -146,8 +171,10 @@ function createCompressor(
     });
   return Object.freeze<Compressor>({
     codecs,
-    compress: (codec, bytes, done) =>
-      run('compress', codec, (format, end) => format.compress(bytes, end), Number.POSITIVE_INFINITY, done),
+    compress: declareBorrower<Compressor['compress']>((codec, bytes, done) => {
+      const finish = retaining(bytes, done);
+      run('compress', codec, (format, end) => format.compress(bytes, end), Number.POSITIVE_INFINITY, finish);
+    }),
     decompress: (codec, bytes, maxBytes, done) =>
       run('decompress', codec, (format, end) => format.decompress(bytes, maxBytes, end), maxBytes, done),
   });

@@ -1,6 +1,6 @@
 import { createHash, createHmac, hash as hashAtOnce, timingSafeEqual } from 'node:crypto';
 import { crc32 } from 'node:zlib';
-import type { Hasher } from '@smalti/core';
+import { declareBorrower, type Hasher } from '@smalti/core';
 import { shortCrc32 } from './short-crc32.ts';
 
 /** Up to this length, computing a CRC in JavaScript is faster than calling `zlib`. Most keys in a checkpoint are this short. */
@@ -8,8 +8,9 @@ const MAX_JS_CRC_BYTES = 48;
 
 /** The Node.js hasher, which uses OpenSSL for hashes and zlib for CRC-32. */
 export const nodeHasher: Hasher = Object.freeze({
-  crc32: (bytes: Uint8Array, seed = 0) =>
+  crc32: declareBorrower((bytes: Uint8Array, seed = 0) =>
     bytes.length > MAX_JS_CRC_BYTES ? crc32(bytes, seed) : shortCrc32(bytes, seed),
+  ),
   sha256: (...parts: readonly Uint8Array[]) => {
     const [only] = parts;
     // Use the one-shot API: checkpoint chunks are hashed one by one, and creating a Hash object costs as much as hashing a chunk.
@@ -18,7 +19,7 @@ export const nodeHasher: Hasher = Object.freeze({
     for (const part of parts) hash.update(part);
     return new Uint8Array(hash.digest());
   },
-  sha256Hex: (bytes: Uint8Array) => hashAtOnce('sha256', bytes, 'hex'),
+  sha256Hex: declareBorrower((bytes: Uint8Array) => hashAtOnce('sha256', bytes, 'hex')),
   hmacSha256: (key: Uint8Array, ...parts: readonly Uint8Array[]) => {
     const hmac = createHmac('sha256', key);
     for (const part of parts) hmac.update(part);

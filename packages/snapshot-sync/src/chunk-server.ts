@@ -1,9 +1,22 @@
-import type { AnyStateMachine, ChunkName, PeerId, SnapshotView, SyncProviderContext } from '@smalti/core';
+import {
+  type AnyStateMachine,
+  type BufferLoan,
+  BufferPool,
+  type ChunkName,
+  isBorrower,
+  type PeerId,
+  type SmaltiError,
+  type SnapshotView,
+  type StoreCallback,
+  type SyncProviderContext,
+} from '@smalti/core';
 import { Pace, ResponsePacing } from '@smalti/sync-kit';
 import {
   CHUNK_OVERHEAD_BYTES,
   CHUNKS_OVERHEAD_BYTES,
+  type ChunksMessage,
   type Fetch,
+  type OutgoingChunks,
   type SnapshotSyncMessage,
 } from './messages.ts';
 import type { Settings } from './options.ts';
@@ -18,13 +31,23 @@ const MAX_OPEN = 2;
 const MAX_READS = 240;
 /** The maximum number of concurrent reads for one response. */
 const MAX_READS_PER_REPLY = 120;
+/** The buffer pool is dropped after this time without a response. */
+const MAX_POOL_IDLE_MS = 2_000;
 const EMPTY_CHUNK = new Uint8Array(0);
 
 interface PeerState {
   nonce: number;
   queue: { readonly fetch: Fetch; readonly since: number }[];
   reading: number;
-  kept: { readonly message: SnapshotSyncMessage; readonly bytes: number; readonly since: number }[];
+  kept: Reply[];
+}
+
+/** A response that waits to be sent. */
+interface Reply {
+  readonly message: ChunksMessage;
+  readonly loan: BufferLoan;
+  readonly bytes: number;
+  readonly since: number;
 }
 
 /** A response whose chunks are being read. */
@@ -34,8 +57,9 @@ interface ReplyJob {
   /** The maximum size of the response. This much memory is reserved until the real size is known. */
   readonly bound: number;
   readonly chunks: (Uint8Array | null)[];
-  at: number;
-  reads: number;
+  /** Holds the buffers into which the chunks are read. */
+  readonly loan: BufferLoan;
+  isReading: boolean;
   bytes: number;
 }
 
@@ -49,6 +73,8 @@ export class ChunkServer {
   readonly #pacing = new ResponsePacing();
   #replyBytes = 0;
   #readsInFlight = 0;
+  #pool: BufferPool | null = null;
+  #poolUsedAt = 0;
 
   constructor(settings: Settings) {
     this.#settings = settings;
@@ -83,11 +109,26 @@ export class ChunkServer {
     this.#startReplies(snapshots, cx);
     for (const job of this.#jobs) this.#read(job, snapshots, cx);
     if ([...this.#peers.values()].some(({ kept }) => kept.length > 0)) cx.wakeAfter(cx.timing.electionMs);
+    this.#dropIdlePool(cx);
   }
 
   close(): void {
     this.#peers.clear();
     this.#jobs.clear();
+    this.#pool = null;
+  }
+
+  #startLoan(cx: Context): BufferLoan {
+    this.#pool ??= new BufferPool();
+    this.#poolUsedAt = cx.clock.now();
+    return this.#pool.startLoan();
+  }
+
+  #dropIdlePool(cx: Context): void {
+    if (this.#pool === null) return;
+    const leftMs = this.#poolUsedAt + MAX_POOL_IDLE_MS - cx.clock.now();
+    if (leftMs > 0) cx.wakeAfter(Math.max(1, leftMs));
+    else this.#pool = null;
   }
 
   #dropPeerQueues(state: PeerState): void {
@@ -99,10 +140,23 @@ export class ChunkServer {
   #send(peer: PeerId, state: PeerState, cx: Context): void {
     for (let reply = state.kept[0]; reply !== undefined; reply = state.kept[0]) {
       // Drop a response that has been blocked for too long: the peer has asked another node by now, and other peers need the memory.
-      if (!cx.sendTo(peer, reply.message) && cx.clock.now() - reply.since < 4 * cx.timing.electionMs) return;
+      if (!this.#trySend(peer, reply.message, cx) && cx.clock.now() - reply.since < 4 * cx.timing.electionMs)
+        return;
       state.kept.shift();
       this.#replyBytes -= reply.bytes;
+      reply.loan.release();
     }
+  }
+
+  #trySend(peer: PeerId, message: ChunksMessage, cx: Context): boolean {
+    // A wrapper of the context or of the codec may keep the message.
+    if (!isBorrower(cx.sendTo))
+      return cx.sendTo(peer, { ...message, parts: message.parts.map((part) => new Uint8Array(part)) });
+    const loan = this.#startLoan(cx);
+    const outgoing: OutgoingChunks = { ...message, allocate: loan.allocate };
+    const isSent = cx.sendTo(peer, outgoing);
+    loan.release();
+    return isSent;
   }
 
   /** Starts one response per peer, round-robin, while the limits allow. */
@@ -125,7 +179,8 @@ export class ChunkServer {
         state.queue.shift();
         state.reading += 1;
         this.#replyBytes += bound;
-        const job: ReplyJob = { state, fetch, bound, chunks: [], at: 0, reads: 0, bytes: 0 };
+        const loan = this.#startLoan(cx);
+        const job: ReplyJob = { state, fetch, bound, chunks: [], loan, isReading: false, bytes: 0 };
         this.#jobs.add(job);
         this.#read(job, snapshots, cx);
         this.#peers.delete(peer);
@@ -136,28 +191,25 @@ export class ChunkServer {
   }
 
   #read(job: ReplyJob, snapshots: SnapshotView, cx: Context): void {
-    const { names } = job.fetch;
-    while (job.at < names.length && job.reads < MAX_READS_PER_REPLY && this.#readsInFlight < MAX_READS) {
-      if (job.bytes >= job.bound) break;
-      const place = job.at++;
-      job.reads += 1;
-      this.#readsInFlight += 1;
-      snapshots.get(names[place] as ChunkName, (error, bytes) => {
-        job.reads -= 1;
-        this.#readsInFlight -= 1;
-        if (error !== null)
-          cx.logger.warn('could not read a chunk for a peer', { part: names[place], error });
-        job.chunks[place] = bytes;
-        job.bytes += bytes?.length ?? 0;
-        const full = job.at >= names.length || job.bytes >= job.bound;
-        if (job.reads > 0 || !full) {
-          this.#read(job, snapshots, cx);
-          return;
-        }
-        this.#finishReply(job, cx);
-        cx.wakeAfter(0);
-      });
-    }
+    const { fetch, chunks } = job;
+    const count = Math.min(MAX_READS_PER_REPLY, MAX_READS - this.#readsInFlight);
+    if (job.isReading || count === 0) return;
+    const names = fetch.names.slice(chunks.length, chunks.length + count);
+    job.isReading = true;
+    this.#readsInFlight += names.length;
+    readChunks(snapshots, names, job.loan, (error, found) => {
+      job.isReading = false;
+      this.#readsInFlight -= names.length;
+      if (error !== null) cx.logger.warn('could not read a chunk for a peer', { part: names[0], error });
+      chunks.push(...found);
+      for (const chunk of found) job.bytes += chunk?.length ?? 0;
+      if (chunks.length < fetch.names.length && job.bytes < job.bound) {
+        this.#read(job, snapshots, cx);
+        return;
+      }
+      this.#finishReply(job, cx);
+      cx.wakeAfter(0);
+    });
   }
 
   #finishReply(job: ReplyJob, cx: Context): void {
@@ -171,8 +223,31 @@ export class ChunkServer {
     const { nonce, id } = fetch;
     this.#pace.spend(bytes, this.#settings.servedBytesPerSecond, cx.clock.now());
     this.#replyBytes += bytes;
-    const message: SnapshotSyncMessage = { type: 'parts', nonce, id, parts: chunks };
-    state.kept.push({ message, bytes, since: cx.clock.now() });
+    const message: ChunksMessage = { type: 'parts', nonce, id, parts: chunks };
+    state.kept.push({ message, loan: job.loan, bytes, since: cx.clock.now() });
+  }
+}
+
+/** Reads at least one chunk, in one call if the view allows that. `done` receives a result for each name, also after an error. */
+function readChunks(
+  snapshots: SnapshotView,
+  names: readonly ChunkName[],
+  loan: BufferLoan,
+  done: StoreCallback<readonly (Uint8Array | null)[]>,
+): void {
+  const chunks: (Uint8Array | null)[] = names.map(() => null);
+  if (isBorrower(snapshots.get) && isBorrower(snapshots.getMany)) {
+    snapshots.getMany?.(names, loan.allocate, (error, found) => done(error, error === null ? found : chunks));
+    return;
+  }
+  let left = names.length;
+  let firstError: SmaltiError | null = null;
+  for (const [i, name] of names.entries()) {
+    snapshots.get(name, (error, bytes) => {
+      firstError ??= error;
+      if (error === null) chunks[i] = bytes;
+      if (--left === 0) done(firstError, chunks);
+    });
   }
 }
 

@@ -5,6 +5,7 @@ import {
   type Codec,
   type Cursor,
   DecodeError,
+  declareBorrower,
   fromHex,
   reusedWriter,
   toHex,
@@ -68,6 +69,11 @@ export interface ChunksMessage {
   readonly parts: readonly Uint8Array[];
 }
 
+/** A response on its way to the codec, which encodes it into an array from `allocate`. */
+export interface OutgoingChunks extends ChunksMessage {
+  readonly allocate?: (length: number) => Uint8Array;
+}
+
 /** Takes, renews or releases a lease on a checkpoint and the log after it. */
 export interface Lease {
   readonly type: 'lease';
@@ -88,10 +94,11 @@ export type SnapshotSyncMessage = Ask | Offer | Fetch | ChunksMessage | Lease | 
 
 /** The codec of wire version 1. Decoded byte fields are views into the input. */
 export const messageCodec: Codec<SnapshotSyncMessage> = {
-  encode: (message) =>
+  encode: declareBorrower((message: SnapshotSyncMessage) =>
     message.type === 'parts'
       ? encodeChunks(message)
       : withWriter((writer) => Schema.encode(toProto(message), writer)),
+  ),
   decode(bytes) {
     let read: Decoded;
     try {
@@ -110,7 +117,12 @@ const ID_TAG = 16;
 const CHUNK_TAG = 26;
 
 /** Encodes by hand, so that the chunks, which make up nearly all of the message, are copied only once. */
-function encodeChunks({ nonce, id, parts: chunks }: ChunksMessage): Uint8Array {
+function encodeChunks({
+  nonce,
+  id,
+  parts: chunks,
+  allocate = allocateWithHeadroom,
+}: OutgoingChunks): Uint8Array {
   const writer = new ByteWriter(40 + CHUNK_OVERHEAD_BYTES * chunks.length);
   const heads = chunks.map(({ length }) => writer.u8(CHUNK_TAG).varint(length).cut());
   const ids = writer.u8(NONCE_TAG).varint(nonce).u8(ID_TAG).varint(id).cut();
@@ -119,7 +131,7 @@ function encodeChunks({ nonce, id, parts: chunks }: ChunksMessage): Uint8Array {
     ids.length,
   );
   const head = writer.u8(CHUNKS_TAG).varint(body).finish();
-  const bytes = allocateWithHeadroom(head.length + body);
+  const bytes = allocate(head.length + body);
   bytes.set(head);
   bytes.set(ids, head.length);
   let at = head.length + ids.length;

@@ -22,7 +22,12 @@ const TOUCHED_COLUMN = 3;
 const COMPLETE_IN_COLUMN = 4;
 /** The state of the stored copy, as far as this process knows: a {@link CopyState}. */
 const COPY_STATE_COLUMN = 5;
-const COLUMN_COUNT = 6;
+/** The CRC-32 of bytes whose SHA-256 this process has verified, or {@link UNKNOWN_CRC}. */
+const CRC_COLUMN = 6;
+const COLUMN_COUNT = 7;
+
+/** A chunk whose CRC really has this value always gets the full check. */
+const UNKNOWN_CRC = 0;
 
 /** A copy is `unread` if it is known only from an index file, and `unreadable` if its last read failed with an I/O error. */
 const CopyState = { intact: 0, unread: 1, unreadable: 2 } as const;
@@ -77,11 +82,11 @@ export class ChunkIndex {
   }
 
   /** Records the location of a durable, intact chunk. */
-  set(name: ChunkName, pack: Pack, at: number, length: number): void {
+  set(name: ChunkName, pack: Pack, at: number, length: number, crc = UNKNOWN_CRC): void {
     const found = this.find(name);
     if (found !== null && this.isUnreadable(found)) this.#rewrittenChunks.add(name);
     if (found !== null) this.#detachFromPack(found);
-    this.#place(found ?? this.#table.add(name), pack, at, length, CopyState.intact);
+    this.#place(found ?? this.#table.add(name), pack, at, length, CopyState.intact, crc);
   }
 
   /** Records the chunks of a batch that only an index file shows. A start enters millions, so no string or object is made for one. */
@@ -89,11 +94,18 @@ export class ChunkIndex {
     forEachListed(batch.chunks, (name, at, length) => {
       const found = this.#table.findWords(name);
       if (found !== null) this.#detachFromPack(found);
-      this.#place(found ?? this.#table.addWords(name), pack, batch.at + at, length, CopyState.unread);
+      this.#place(
+        found ?? this.#table.addWords(name),
+        pack,
+        batch.at + at,
+        length,
+        CopyState.unread,
+        UNKNOWN_CRC,
+      );
     });
   }
 
-  #place(row: Row, pack: Pack, at: number, length: number, copyState: number): void {
+  #place(row: Row, pack: Pack, at: number, length: number, copyState: number, crc: number): void {
     if (pack.chunks === 0) this.#packs.set(pack.number, pack);
     pack.chunks += 1;
     this.#table.set(row, PACK_COLUMN, pack.number);
@@ -101,6 +113,7 @@ export class ChunkIndex {
     this.#table.set(row, LENGTH_COLUMN, length);
     this.#table.set(row, TOUCHED_COLUMN, this.clock);
     this.#table.set(row, COPY_STATE_COLUMN, copyState);
+    this.#table.set(row, CRC_COLUMN, crc);
   }
 
   /** Returns true if a chunk is unreadable, or is known only from an index file, so that later damage has gone unnoticed. */
@@ -109,10 +122,17 @@ export class ChunkIndex {
     return row !== null && this.#table.get(row, COPY_STATE_COLUMN) !== CopyState.intact;
   }
 
+  /** Returns true if the chunk is known to have this CRC-32. */
+  hasCrc(name: ChunkName, crc: number): boolean {
+    const row = this.find(name);
+    return row !== null && crc !== UNKNOWN_CRC && this.#table.get(row, CRC_COLUMN) === crc;
+  }
+
   /** Records that a chunk was read and found intact. */
-  markVerified(name: ChunkName): void {
+  markVerified(name: ChunkName, crc?: number): void {
     const row = this.find(name);
     if (row !== null) this.#table.set(row, COPY_STATE_COLUMN, CopyState.intact);
+    if (row !== null && crc !== undefined) this.#table.set(row, CRC_COLUMN, crc);
     if (this.#rewrittenChunks.size > 0) this.#rewrittenChunks.clear();
   }
 

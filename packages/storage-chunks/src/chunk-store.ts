@@ -2,6 +2,7 @@ import {
   type ChunkName,
   type Cursor,
   type DiskLock,
+  declareBorrower,
   type Index,
   type Manifest,
   type PluginDescriptor,
@@ -47,6 +48,11 @@ export interface ChunkStoreDeps {
 
 /** A snapshot store that keeps chunks in pack files, and each manifest in its own file. */
 export class ChunkStore implements SnapshotStore {
+  static {
+    declareBorrower(ChunkStore.prototype.get);
+    declareBorrower(ChunkStore.prototype.getMany);
+  }
+
   readonly descriptor = DESCRIPTOR;
   readonly checkpointVersion: number = 2;
   readonly durable = true;
@@ -127,6 +133,17 @@ export class ChunkStore implements SnapshotStore {
     const fault = this.#isClosed ? closedError(env.disk.location) : this.#journal.fault;
     if (fault !== null) env.scheduler.endOfTurn(() => done(fault, null));
     else files.get(name, (bytes) => done(null, bytes));
+  }
+
+  getMany(
+    names: readonly ChunkName[],
+    allocate: (length: number) => Uint8Array,
+    done: StoreCallback<readonly (Uint8Array | null)[]>,
+  ): void {
+    const { env, files } = this.#deps;
+    const fault = this.#isClosed ? closedError(env.disk.location) : this.#journal.fault;
+    if (fault !== null) env.scheduler.endOfTurn(() => done(fault, []));
+    else files.getMany(names, (chunks) => done(null, chunks), { allocate });
   }
 
   put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback, onProgress?: () => void): void {

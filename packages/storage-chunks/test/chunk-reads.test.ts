@@ -1,6 +1,6 @@
-import { type ChunkName, type Disk, DiskError, type SnapshotStore } from '@smalti/core';
+import { BufferPool, type ChunkName, type Disk, DiskError, type SnapshotStore } from '@smalti/core';
 import { run } from '@smalti/core/steps';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { ChunkIndex } from '../src/chunk-index.ts';
 import { PackFiles } from '../src/files/pack-files.ts';
 import { checkpoint, SMALL, World, withPacks } from './world.ts';
@@ -242,5 +242,62 @@ describe('getNow', () => {
     const isRead = store.getNow?.(manifest.root) !== null;
     expect({ isRead, has: store.has(manifest.root) }).toEqual(expected);
     expect(store.getNow?.(manifest.root)).toEqual(expected.has ? chunks.get(manifest.root) : null);
+  });
+});
+
+describe('chunks that are read for a peer', () => {
+  const { manifest, chunks } = checkpoint(1, 300);
+  const names = [...chunks.keys()];
+  const serve = (world: World, store: SnapshotStore, loan = new BufferPool().startLoan()) =>
+    world.call<readonly (Uint8Array | null)[]>((done) => store.getMany?.(names, loan.allocate, done));
+
+  it('are hashed once in each process, while other reads hash every time', () => {
+    const world = new World();
+    const sha256 = vi.fn(world.node.ports.hasher.sha256);
+    const open = () => world.open(SMALL, { hasher: { ...world.node.ports.hasher, sha256 } });
+    let store = open();
+    const countHashes = (read: () => unknown) => {
+      sha256.mockClear();
+      expect(read()).toEqual([...chunks.values()]);
+      return sha256.mock.calls.length;
+    };
+    world.keep(store, { manifest, chunks });
+    expect(countHashes(() => serve(world, store))).toBe(0);
+    world.call((done) => store.close(done));
+    store = open();
+    // Opening has verified only the last batch.
+    expect(countHashes(() => serve(world, store))).toBeGreaterThan(names.length / 2);
+    expect(countHashes(() => serve(world, store))).toBe(0);
+    expect(countHashes(() => readAll(world, store, names))).toBe(names.length);
+  });
+
+  it('share no buffer with another read of the same turn', () => {
+    const world = new World();
+    const store = world.open({});
+    world.keep(store, { manifest, chunks });
+    const loan = new BufferPool().startLoan();
+    const done = vi.fn();
+    store.getMany?.(names.slice(0, -1), loan.allocate, done);
+    const others = readAll(world, store, names.slice(-1));
+    world.collect(100);
+    expect(done.mock.lastCall?.[1]).toEqual([...chunks.values()].slice(0, -1));
+    loan.release();
+    expect(done.mock.lastCall?.[1][0]).not.toEqual([...chunks.values()][0]);
+    expect(others).toEqual([...chunks.values()].slice(-1));
+  });
+
+  it.each(['disk', 'hasher'] as const)('are not pooled if a wrapper of the %s could keep them', (port) => {
+    const world = new World();
+    const { disk, hasher } = world.node.ports;
+    const wrappers = {
+      disk: withPacks(disk, (file) => ({ readAt: (...args) => file.readAt(...args) })),
+      hasher: { ...hasher, crc32: vi.fn(hasher.crc32) },
+    };
+    const store = world.open({}, { [port]: wrappers[port] });
+    world.keep(store, { manifest, chunks });
+    const loan = new BufferPool().startLoan();
+    const served = serve(world, store, loan);
+    loan.release();
+    expect(served).toEqual([...chunks.values()]);
   });
 });

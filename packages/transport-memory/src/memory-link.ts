@@ -1,8 +1,12 @@
-import type { Lane, Link, LinkEvents, Refusal } from '@smalti/core';
+import { declareBorrower, type Lane, type Link, type LinkEvents, type Refusal } from '@smalti/core';
 import type { MemoryWire } from './memory-wire.ts';
 
 /** One node's end of a {@link MemoryWire}. */
 export class MemoryLink implements Link {
+  static {
+    declareBorrower(MemoryLink.prototype.send);
+  }
+
   readonly address: string;
   /** The node that this end belongs to. */
   readonly owner: string;

@@ -1,4 +1,4 @@
-import type { Socket } from 'node:net';
+import { Socket } from 'node:net';
 import type { Scheduler } from '@smalti/core';
 import type { WebSocket } from 'ws';
 import { type Batch, FrameBatch } from './frame-batch.ts';
@@ -10,7 +10,14 @@ const MIN_UNBATCHED_FRAME_BYTES = 16 * 1024;
 const MAX_BATCH_BYTES = 256 * 1024;
 
 /** A message ready to send: either one buffer, or a header and an uncopied body. `bytes` counts towards the lane's queue limit. */
-type ReadyMessage = Batch | { readonly head: Uint8Array; readonly body: Uint8Array; readonly bytes: number };
+type ReadyMessage =
+  | Batch
+  | {
+      readonly head: Uint8Array;
+      readonly body: Uint8Array;
+      readonly bytes: number;
+      readonly release: (() => void) | null;
+    };
 
 /**
  * The sending side of one lane. It batches the frames of one event loop turn and counts the unsent bytes. While earlier writes to the
@@ -65,15 +72,32 @@ export class LaneWriter {
     if (this.#queuedBytes > 0) this.#schedule();
   }
 
-  /** @param topic if given, this frame supersedes any waiting frame with the same topic. */
-  push(head: Uint8Array, body: Uint8Array, topic?: string): void {
+  /**
+   * @param topic if given, this frame supersedes any waiting frame with the same topic.
+   * @param release is given for a pooled body. It is called once the body is no longer needed, but not after a failure.
+   */
+  push(head: Uint8Array, body: Uint8Array, topic?: string, release: (() => void) | null = null): void {
     if (this.#isClosed) return;
     const bytes = head.length + body.length;
+    // A batch keeps its frames by reference, and another kind of stream may still use the bytes after its write has completed.
+    if (
+      release !== null &&
+      (bytes < MIN_UNBATCHED_FRAME_BYTES || !(this.#socket?.socket instanceof Socket))
+    ) {
+      this.push(head, body.slice(), topic);
+      release();
+      return;
+    }
     this.#queuedBytes += bytes;
     if (this.#queuedBytes * 2 > this.#maxQueuedBytes) this.#isFull = true;
     if (bytes >= MIN_UNBATCHED_FRAME_BYTES) {
       this.#endBatch();
-      this.#readyMessages.push({ head: encodeSingleHead(head, body.length, this.#isDialler), body, bytes });
+      this.#readyMessages.push({
+        head: encodeSingleHead(head, body.length, this.#isDialler),
+        body,
+        bytes,
+        release,
+      });
     } else {
       if (!this.#batch.hasCapacity(bytes)) this.#endBatch();
       if (!this.#batch.hasCapacity(bytes)) this.#queueBatch(this.#batch.take());
@@ -108,7 +132,10 @@ export class LaneWriter {
         // Write directly, because `ws` accepts a message only as one buffer. Order is kept: without compression, `ws` queues
         // nothing.
         socket.write(one.head);
-        socket.write(one.body, left);
+        socket.write(one.body, (error) => {
+          if (!error && !socket.destroyed) one.release?.();
+          left();
+        });
       }
     }
     socket.uncork();

@@ -2,10 +2,12 @@ import type { Socket } from 'node:net';
 import {
   type Clock,
   DecodeError,
+  declareBorrower,
   type Lane,
   type Link,
   type LinkEvents,
   type Refusal,
+  retainBuffer,
   type Scheduler,
   type Timer,
 } from '@smalti/core';
@@ -34,6 +36,10 @@ const NO_BYTES = new Uint8Array(0);
 
 /** A {@link Link} made of two WebSockets: one for control, and one for bulk that is opened on first use. */
 export class WsLink implements Link {
+  static {
+    declareBorrower(WsLink.prototype.send);
+  }
+
   readonly address: string;
   readonly dialled: boolean;
   readonly #owner: LinkOwner;
@@ -85,7 +91,7 @@ export class WsLink implements Link {
 
   send(lane: Lane, head: Uint8Array, body: Uint8Array, topic?: string): void {
     if (this.#phase !== 'open') return;
-    this.#laneWriters[lane].push(head, body, topic);
+    this.#laneWriters[lane].push(head, body, topic, lane === 'bulk' ? retainBuffer(body) : null);
     if (lane === 'bulk' && !this.hasBulk && !this.#bulkAsked) this.#askForBulk();
   }
 

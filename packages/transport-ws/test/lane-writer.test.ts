@@ -1,6 +1,6 @@
-import type { Socket } from 'node:net';
+import { Socket } from 'node:net';
 import type { Scheduler } from '@smalti/core';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import type { WebSocket } from 'ws';
 import { LaneWriter } from '../src/lane-writer.ts';
 import { MessageKind, readBatch } from '../src/messages.ts';
@@ -139,5 +139,49 @@ describe('a lane whose connection accepts everything', () => {
     harness.push('d');
     harness.endTurn();
     expect(harness.take()).toEqual(['d']);
+  });
+});
+
+describe('a pooled frame', () => {
+  function send(socket: object) {
+    const write = vi.fn();
+    const lane = new LaneWriter({ endOfTurn() {}, nextTurn() {} }, 1e6, 1e6, true, () => {});
+    lane.attach(
+      { OPEN: 1, readyState: 1 } as WebSocket,
+      Object.assign(socket, { write, cork() {}, uncork() {} }) as never,
+    );
+    const body = new Uint8Array(20_000).fill(7);
+    const release = vi.fn(() => void body.fill(0));
+    lane.push(Uint8Array.of(1), body, undefined, release);
+    lane.flush();
+    const [written, done] = write.mock.lastCall ?? [];
+    return { body, release, written, done };
+  }
+
+  test.each([
+    ['has completed', 1],
+    ['has failed', 0],
+    ['was cancelled', 0],
+  ])('whose write %s is released %i times', (outcome, count) => {
+    const socket = new Socket();
+    const { body, release, written, done } = send(socket);
+    expect(written).toBe(body);
+    expect(release).not.toHaveBeenCalled();
+    if (outcome === 'was cancelled') socket.destroy();
+    done(outcome === 'has failed' ? new Error('reset') : undefined);
+    expect(release).toHaveBeenCalledTimes(count);
+  });
+
+  test('is copied for a stream that is no socket', () => {
+    const { release, written } = send({});
+    expect([release.mock.calls.length, written[0]]).toEqual([1, 7]);
+  });
+
+  test('is copied if it joins a batch', () => {
+    const harness = new Harness();
+    const body = new TextEncoder().encode('small');
+    harness.lane.push(Uint8Array.of(1), body, undefined, () => body.fill(0));
+    harness.endTurn();
+    expect([harness.take(), body[0]]).toEqual([['small'], 0]);
   });
 });

@@ -2,9 +2,11 @@ import {
   type BondLimits,
   type Logger,
   type LogStore,
+  type SnapshotStore,
   type StateMachine,
   silentLogger,
   silentMeter,
+  type Transport,
   toGroupId,
   toNetworkId,
   toPeerId,
@@ -47,6 +49,12 @@ export interface SimClusterOptions<Machine> {
   readonly storage?: 'memory' | 'wal';
   /** Keeps checkpoints in the real chunk store, on {@link SimCluster.chunkDisk}. */
   readonly hasChunkStore?: boolean;
+  /** Replaces a node's plugins at each start. `chunks` needs `hasChunkStore`. */
+  readonly wrap?: {
+    chunks?(store: SnapshotStore): SnapshotStore;
+    transport?(transport: Transport): Transport;
+    platform?(platform: Platform): Platform;
+  };
   /** Changes a node's memory store at each start, before the node uses it. */
   readonly alterStore?: (store: MemoryStore, host: SimNode) => void;
   /** Enables checkpoints. They survive a node's restart. */
@@ -126,15 +134,22 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> extends 
     };
     const bare = this.hub.transport(address, ports);
     const transport = this.#options.tap === undefined ? bare : this.tap.wrap(bare, id);
-    const node = createNode({ network: toNetworkId('test'), platform, store, transport });
+    const { wrap } = this.#options;
+    const node = createNode({
+      network: toNetworkId('test'),
+      platform: wrap?.platform?.(platform) ?? platform,
+      store,
+      transport: wrap?.transport?.(transport) ?? transport,
+    });
     const machine = this.#options.machine(this.upgraded.has(id));
     let options = this.joinOptions(id);
     if (this.#options.hasChunkStore) {
       const owner = { ...store.identity, group: toGroupId('00'.repeat(32)) };
       const opening = openChunks({ ...ports, owner, disk: this.chunkDisk(id).forProcess(sim.process) });
+      const chunks = await this.sim.complete(opening);
       options = {
         ...options,
-        checkpoints: { ...options.checkpoints, store: await this.sim.complete(opening) },
+        checkpoints: { ...options.checkpoints, store: wrap?.chunks?.(chunks) ?? chunks },
       };
     }
     const group = await this.sim.complete(node.join({ ...options, machine, ...join }));

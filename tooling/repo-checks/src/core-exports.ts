@@ -12,16 +12,18 @@ const DEPRECATED_FILE = 'packages/core/src/deprecated.ts';
 const PUBLIC_NAMES = new Set(
   `
   allocateWithHeadroom Anchor AnyCheckedMachine AnyStateMachine ApplyContext ArchivedChunks ArchiveObject backoffMs
-  Bond BondCredentials BondEvents BondLimits BondPulse BootNonce ByteRange ByteReader bytesCodec ByteWriter CannotSync
+  Bond BondCredentials BondEvents BondLimits BondPulse BootNonce BufferLoan BufferPool
+  ByteRange ByteReader bytesCodec ByteWriter CannotSync
   CheckpointArchive CheckpointView ChunkArchive ChunkName ChunkRead Clock ClusterId Codec CommittedLog compareBytes
   CompressionCodec Compressor CompressorCallback Configuration ConfigurationExtension Connect ContractName CONTRACTS
-  cursor Cursor DecodeError DEFAULT_BOND_LIMITS Discovery Disk DiskCallback DiskError DiskErrorCode DiskFile DiskLock
+  cursor Cursor declareBorrower DecodeError
+  DEFAULT_BOND_LIMITS Discovery Disk DiskCallback DiskError DiskErrorCode DiskFile DiskLock
   Entry EntryKind ErrorCode ErrorFacts fromHex GroupId GroupLog HardState Hasher Incarnation Index invariant
-  InvariantError isSnapshotStateMachine ItemChange ItemCursor joinFrames jsonCodec KeyPosition Lane
+  InvariantError isBorrower isSnapshotStateMachine ItemChange ItemCursor joinFrames jsonCodec KeyPosition Lane
   LARGEST_HANDSHAKE_BYTES Link LinkEvents LogExtent LogFields Logger LogStore LogView LogWrite Manifest
   MAX_DISCOVERED_ADDRESSES Member memberKey MemberKey Meter NetworkId NO_HARD_STATE NodeRecord noopMachine offset
   onAbort OpenMode OptionNames ORIGIN Outcome ownBytes Pacer payloadOf PeerId PeerIdentity PluginDescriptor
-  PluginMismatch Preference ProviderPoll Random readFrames readSafeInteger Refusal RejectCommand ReusableWriter
+  PluginMismatch Preference ProviderPoll Random readFrames readSafeInteger Refusal RejectCommand retainBuffer ReusableWriter
   reusedWriter sameCursor Scheduler SessionPlace SessionPoll Settled showCursor silentLogger silentMeter SmaltiError
   Snapshot SnapshotItem SnapshotLease SnapshotSpan SnapshotStateMachine SnapshotStore SnapshotView SnapshotWriter
   StateMachine StateSync StateSyncProvider StateSyncSession StoreCallback StoreIdentity Switchboard SwitchboardDeps

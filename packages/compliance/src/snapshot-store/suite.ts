@@ -5,6 +5,7 @@ import { basicCases } from './basic-cases.ts';
 import { boundaryCases } from './boundary-cases.ts';
 import type { SnapshotStoreCase } from './case-list.ts';
 import { SnapshotStoreFixture } from './fixture.ts';
+import { getManyCases } from './get-many-cases.ts';
 import { getNowCases } from './get-now-cases.ts';
 import type { SnapshotStoreAbility, SnapshotStoreFactory } from './harness.ts';
 import { hasTreeCases } from './has-tree-cases.ts';
@@ -52,7 +53,14 @@ export function snapshotStoreSuite(
   const { seeds = 25, firstSeed = 1 } = options;
   return [
     abilityCase('snapshot-store', factory.abilities, ABILITIES),
-    ...[...basicCases, ...mediumCases, ...boundaryCases, ...getNowCases, ...hasTreeCases].map((each) => ({
+    ...[
+      ...basicCases,
+      ...mediumCases,
+      ...boundaryCases,
+      ...getNowCases,
+      ...getManyCases,
+      ...hasTreeCases,
+    ].map((each) => ({
       id: `snapshot-store/${each.id}`,
       title: each.title,
       requires: each.requires ?? [],

@@ -1,5 +1,5 @@
 /** The maximum size of the headers prepended to an outgoing message. Those headers identify the message's sync strategy and its group. */
-const HEADROOM_BYTES = 160;
+export const HEADROOM_BYTES = 160;
 
 /** The arrays whose headroom is still unused. */
 const arraysWithHeadroom = new WeakSet<Uint8Array>();
@@ -9,7 +9,12 @@ const arraysWithHeadroom = new WeakSet<Uint8Array>();
  * message: see {@link prependHeader}.
  */
 export function allocateWithHeadroom(length: number): Uint8Array {
-  const bytes = new Uint8Array(HEADROOM_BYTES + length).subarray(HEADROOM_BYTES);
+  return viewWithHeadroom(new ArrayBuffer(HEADROOM_BYTES + length), length);
+}
+
+/** Returns the `length` bytes after the headroom of a buffer that has no other user. */
+export function viewWithHeadroom(buffer: ArrayBuffer, length: number): Uint8Array {
+  const bytes = new Uint8Array(buffer, HEADROOM_BYTES, length);
   arraysWithHeadroom.add(bytes);
   return bytes;
 }

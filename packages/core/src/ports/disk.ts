@@ -51,8 +51,13 @@ export interface DiskFile {
   readonly path: string;
   /** Writes all bytes at the offset. A short write is a failure. The caller must not modify the bytes until `done` is called. */
   writeAt(offset: number, bytes: Uint8Array, done: DiskCallback): void;
-  /** Reads `length` bytes; fewer only at the end of the file. */
-  readAt(offset: number, length: number, done: DiskCallback<Uint8Array>): void;
+  /**
+   * Reads `length` bytes; fewer only at the end of the file.
+   *
+   * @param target has `length` bytes, and may be used for the result until `done` is called. Only a method that was passed to
+   *   `declareBorrower` receives it.
+   */
+  readAt(offset: number, length: number, done: DiskCallback<Uint8Array>, target?: Uint8Array): void;
   /**
    * Reads as `readAt` does, but synchronously, so it blocks the event loop for the latency of the device. It sees every write that has
    * completed, and may be called while other operations are in flight. The caller owns the returned bytes. Either all files of a disk

@@ -1,4 +1,5 @@
 import type { Clock, DiskCallback, DiskFile, Logger, Timer } from '@smalti/core';
+import { forwardingTo } from '@smalti/core/internal';
 
 const SAMPLE_EVERY_MS = 1_000;
 /** Samples are counted instead of time, so that a pause of the process does not look like a hung disk. */
@@ -57,7 +58,9 @@ export class StartWatch {
       },
       ...(file.readNow && { readNow: file.readNow.bind(file) }),
       ...(file.park && { park: file.park.bind(file) }),
-      readAt: (offset, length, done) => file.readAt(offset, length, this.track(done)),
+      readAt: forwardingTo<DiskFile['readAt']>([file.readAt], (offset, length, done, ...target) =>
+        file.readAt(offset, length, this.track(done), ...target),
+      ),
       writeAt: (offset, bytes, done) => file.writeAt(offset, bytes, this.track(done)),
       writeAndSync: (offset, bytes, done) => file.writeAndSync(offset, bytes, this.track(done)),
       sync: (done) => file.sync(this.track(done)),

@@ -1,13 +1,15 @@
-import type {
-  ChunkName,
-  Clock,
-  Cursor,
-  Manifest,
-  SmaltiError,
-  SnapshotLease,
-  SnapshotStore,
-  StoreCallback,
+import {
+  type ChunkName,
+  type Clock,
+  type Cursor,
+  declareBorrower,
+  type Manifest,
+  type SmaltiError,
+  type SnapshotLease,
+  type SnapshotStore,
+  type StoreCallback,
 } from '@smalti/core';
+import { supportsGetMany } from '@smalti/core/internal';
 import type { KvLease } from '../service/kv-checkpoints.ts';
 
 /** A checkpoint lease and its expiry time, in milliseconds of the monotonic clock. */
@@ -18,10 +20,15 @@ interface HeldLease {
 
 /** Wraps a checkpoint store to track its leases, which the store itself does not expose. */
 export class WatchedLeases implements SnapshotStore {
+  static {
+    declareBorrower(WatchedLeases.prototype.get);
+  }
+
   readonly descriptor;
   readonly durable: boolean;
   readonly checkpointVersion: number;
   declare readonly getNow?: (name: ChunkName) => Uint8Array | null;
+  declare readonly getMany?: NonNullable<SnapshotStore['getMany']>;
   declare readonly hasTree?: (name: ChunkName) => boolean;
   declare readonly measureFreeSpace?: (done: StoreCallback<number>) => void;
   readonly #store: SnapshotStore;
@@ -33,6 +40,7 @@ export class WatchedLeases implements SnapshotStore {
     this.durable = store.durable ?? false;
     this.checkpointVersion = store.checkpointVersion ?? 1;
     if (typeof store.getNow === 'function') this.getNow = store.getNow.bind(store);
+    if (supportsGetMany(store)) this.getMany = declareBorrower(store.getMany.bind(store));
     if (typeof store.hasTree === 'function') this.hasTree = store.hasTree.bind(store);
     if (typeof store.measureFreeSpace === 'function')
       this.measureFreeSpace = store.measureFreeSpace.bind(store);

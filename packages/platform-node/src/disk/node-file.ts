@@ -1,6 +1,6 @@
 import * as fs from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
-import { type DiskCallback, DiskError, type DiskFile, invariant } from '@smalti/core';
+import { type DiskCallback, DiskError, type DiskFile, declareBorrower, invariant } from '@smalti/core';
 import type { DiskThread } from '../threads/disk-thread.ts';
 import type { Done } from '../threads/system-calls.ts';
 import type { ThreadClaim } from '../threads/thread-claim.ts';
@@ -18,6 +18,10 @@ const MAX_ZEROS_BYTES = 16 * 1024 * 1024;
 
 /** An open file. Calls run on the disk's thread or in the libuv thread pool, except for inline syncs and `readNow`. */
 export class NodeFile implements DiskFile {
+  static {
+    declareBorrower(NodeFile.prototype.readAt);
+  }
+
   readonly path: string;
   readonly #location: string;
   /** Once the file is parked, the pool may close this descriptor, and its number may belong to another file. */
@@ -66,8 +70,8 @@ export class NodeFile implements DiskFile {
     if (finished !== null) this.#write(offset, bytes, finished);
   }
 
-  readAt(offset: number, length: number, done: DiskCallback<Uint8Array>): void {
-    const finished = this.#beginOperation(done, true);
+  readAt(offset: number, length: number, done: DiskCallback<Uint8Array>, target?: Uint8Array): void {
+    const finished = this.#beginOperation(target === undefined ? done : movingTo(target, done), true);
     if (finished === null) return;
     const parked = this.#parked;
     if (parked === null) {
@@ -352,4 +356,18 @@ export class NodeFile implements DiskFile {
   #closedError(): DiskError {
     return new DiskError('closed', this.path, `${this.path} is closed`);
   }
+}
+
+/**
+ * Moves the result of a read to `target`, and frees its own buffer at once, so that it causes no garbage collection. The disk's thread
+ * cannot read into the caller's memory.
+ */
+function movingTo(target: Uint8Array, done: DiskCallback<Uint8Array>): DiskCallback<Uint8Array> {
+  return (error, bytes) => {
+    if (error !== null || bytes.length === 0) return done(error, bytes);
+    const moved = target.subarray(0, bytes.length);
+    moved.set(bytes);
+    (bytes.buffer as { transfer?(length: number): unknown }).transfer?.(0);
+    done(null, moved);
+  };
 }

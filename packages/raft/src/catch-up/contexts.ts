@@ -1,4 +1,5 @@
 import type { AnyStateMachine, LogView, PeerId, SnapshotView, SyncContext } from '@smalti/core';
+import { forwardingTo } from '@smalti/core/internal';
 import { MAX_READ_BYTES, MAX_READS } from './bounds.ts';
 import { refusedError } from './errors.ts';
 import type { HostContext } from './host-context.ts';
@@ -37,7 +38,9 @@ export function createContext<Own extends { readonly snapshots: SnapshotView | n
     timing: port.timing,
     maxMessageBytes: port.maxMessageBytes,
     leader: () => port.leader(),
-    sendTo: (peer: PeerId, message: unknown) => peers.send(codecs, peer, message, instance.role),
+    sendTo: forwardingTo(codecs.encoders, (peer: PeerId, message: unknown) =>
+      peers.send(codecs, peer, message, instance.role),
+    ),
     broadcast: (message: unknown) => peers.broadcast(codecs, message, instance.role),
     start: (work, tag) => instance.start(work, tag),
     wakeAfter: (ms) => instance.wakeAfter(ms),

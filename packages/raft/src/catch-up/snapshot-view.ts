@@ -1,12 +1,14 @@
-import type {
-  ChunkName,
-  SmaltiError,
-  SnapshotStore,
-  SnapshotView,
-  SnapshotWriter,
-  StoreCallback,
+import {
+  type ChunkName,
+  declareBorrower,
+  type SmaltiError,
+  type SnapshotStore,
+  type SnapshotView,
+  type SnapshotWriter,
+  type StoreCallback,
 } from '@smalti/core';
 import { toChunkName } from '@smalti/core/checkpoint';
+import { supportsGetMany } from '@smalti/core/internal';
 import { MAX_CHUNK_READS, MAX_LEASE_MS, MAX_LEASES, MAX_PUT_BYTES, MAX_PUTS } from './bounds.ts';
 import { refusedError } from './errors.ts';
 import type { SyncPort } from './port.ts';
@@ -90,30 +92,50 @@ function createStoreView(
     }
     return Math.min(untilMs, clock.now() + MAX_LEASE_MS);
   };
+  /** Counts reads against the limit, and returns the callback for the store. */
+  const beginReads = <T>(
+    method: string,
+    count: number,
+    done: StoreCallback<T>,
+    after?: (value: T) => void,
+  ): StoreCallback<T> => {
+    if (typeof done !== 'function') throw new TypeError(`${strategy}: ${method} needs a callback`);
+    if (reads + count > MAX_CHUNK_READS) {
+      const text = `${reads} chunk reads are already in flight, and ${count} more would exceed ${MAX_CHUNK_READS}`;
+      throw refusedError(strategy, text);
+    }
+    reads += count;
+    return (error, value) => {
+      reportStoreFailure(error, port);
+      instance.post(() => {
+        reads -= count;
+        instance.call(`the callback of ${method}`, () => done(error, value));
+        after?.(value);
+      });
+    };
+  };
+  const get: SnapshotView['get'] = (name, done) => {
+    const checked = parseChunkName(name);
+    const onRead = beginReads('get', 1, done, (bytes) => bytes !== null && afterRead?.(checked));
+    if (isHidden()) onRead(null, null);
+    else store.get(checked, onRead);
+  };
+  const getMany: NonNullable<SnapshotView['getMany']> = (names, allocate, done) => {
+    const checked = names.map(parseChunkName);
+    if (typeof allocate !== 'function')
+      throw new TypeError(`${strategy}: getMany needs a function that allocates`);
+    const onRead = beginReads('getMany', checked.length, done);
+    if (isHidden()) onRead(null, Array(checked.length).fill(null));
+    else store.getMany?.(checked, allocate, onRead);
+  };
   return {
     manifests: () => (isHidden() ? [] : store.manifests()),
     has: (name) => {
       const checked = parseChunkName(name);
       return !isHidden() && store.has(checked);
     },
-    get: (name, done) => {
-      const checked = parseChunkName(name);
-      if (typeof done !== 'function') throw new TypeError(`${strategy}: get needs a callback`);
-      if (reads >= MAX_CHUNK_READS) {
-        throw refusedError(strategy, `${MAX_CHUNK_READS} chunk reads are already in flight`);
-      }
-      reads += 1;
-      const onRead: StoreCallback<Uint8Array | null> = (error, bytes) => {
-        reportStoreFailure(error, port);
-        instance.post(() => {
-          reads -= 1;
-          instance.call('the callback of get', () => done(error, bytes));
-          if (bytes !== null) afterRead?.(checked);
-        });
-      };
-      if (isHidden()) onRead(null, null);
-      else store.get(checked, onRead);
-    },
+    get: declareBorrower(get),
+    ...(instance.role === 'provider' && supportsGetMany(store) && { getMany: declareBorrower(getMany) }),
     lease: (root, untilMs) => {
       const checked = root === null ? null : parseChunkName(root);
       const held = { until: bounded(untilMs) };

@@ -99,6 +99,11 @@ export class StrategyCodecs {
     }
   }
 
+  /** The functions that may receive an outgoing message. */
+  get encoders(): readonly Codec<unknown>['encode'][] {
+    return [...this.#codecs.values()].map(({ encode }) => encode);
+  }
+
   /** @throws any error from the strategy's codec. */
   decode(version: number, bytes: Uint8Array): unknown {
     return this.#codecs.get(version)?.decode(bytes);

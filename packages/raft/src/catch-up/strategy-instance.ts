@@ -1,5 +1,5 @@
 import type { Settled, Timer } from '@smalti/core';
-import { isThenable } from '@smalti/core/internal';
+import { forwardingTo, isThenable } from '@smalti/core/internal';
 import { TimeSlice } from '@smalti/core/steps';
 import {
   MAX_INBOX_BYTES,
@@ -76,7 +76,7 @@ export class StrategyInstance {
         check();
         return guard.runContextCall(() => value(...args));
       };
-      const given = typeof value === 'function' ? call : value;
+      const given = typeof value === 'function' ? forwardingTo([value], call) : value;
       const guardedGet = (): unknown => {
         check();
         return get === undefined ? given : guard.runContextCall(get);

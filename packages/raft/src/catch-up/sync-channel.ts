@@ -1,4 +1,5 @@
-import type { Bond, CompressionCodec } from '@smalti/core';
+import { type Bond, type CompressionCodec, retainBuffer } from '@smalti/core';
+import { lendTo } from '@smalti/core/internal';
 import type { GroupMessage } from '@smalti/wire';
 import type { Platform } from '../api/options.ts';
 import type { PeerWire } from '../peers/peer-wire.ts';
@@ -24,6 +25,8 @@ export interface SyncChannelDeps {
 interface Outgoing {
   message: SyncMessage;
   readonly cost: number;
+  /** Releases the uncompressed bytes, if they are pooled. */
+  readonly release: (() => void) | null;
   /** True if the policy has yet to decide whether the message is compressed. */
   isCandidate: boolean;
 }
@@ -72,8 +75,10 @@ export class SyncChannel {
       this.#hasRefused = true;
       return false;
     }
-    // The bytes are copied, because a strategy's codec may reuse its buffer.
-    this.#outbox.push({ message: { ...message, bytes: new Uint8Array(bytes) }, cost, isCandidate });
+    const release = retainBuffer(bytes);
+    // Other bytes are copied, because a strategy's codec may reuse its buffer.
+    const kept = release === null ? { ...message, bytes: new Uint8Array(bytes) } : message;
+    this.#outbox.push({ message: kept, cost, release, isCandidate });
     this.#outboxBytes += cost;
     if (this.#outbox.length === 1) this.flush();
     return true;
@@ -87,6 +92,7 @@ export class SyncChannel {
       else if (this.#transmit(next.message)) {
         this.#outbox.shift();
         this.#outboxBytes -= next.cost;
+        next.release?.();
       } else return;
     }
   }
@@ -134,7 +140,7 @@ export class SyncChannel {
     const { message } = outgoing;
     const plainLength = message.bytes.length;
     this.#isCompressing = true;
-    compressor.compress(codec, message.bytes, (error, bytes) => {
+    compressor.compress(codec, lendTo(compressor.compress, message.bytes), (error, bytes) => {
       if (this.#isClosed) return;
       this.#isCompressing = false;
       // After an error, the message is sent uncompressed.

@@ -8,7 +8,7 @@ import {
   type MemberKey,
   ownBytes,
 } from '@smalti/core';
-import type { Framer } from '@smalti/core/internal';
+import { type Framer, lendTo } from '@smalti/core/internal';
 import { decodeMessage, encodeMessage, type GroupMessage } from '@smalti/wire';
 import type { Message } from '../engine/messages.ts';
 import type { Bonds } from './bonds.ts';
@@ -64,7 +64,7 @@ export class PeerWire {
 
   /** Sends on the bulk lane, which does not delay consensus. Returns false if the send buffer is full. */
   sendBulk(bond: Bond, body: GroupMessage): boolean {
-    return bond.send('bulk', encodeMessage(this.#clusterTag, body));
+    return bond.send('bulk', lendTo(bond.send, encodeMessage(this.#clusterTag, body)));
   }
 
   /** Sends an engine message. One object sent to several peers in a row is encoded only once. */

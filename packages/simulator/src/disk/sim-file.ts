@@ -1,9 +1,13 @@
-import { type DiskCallback, DiskError, type DiskFile, invariant } from '@smalti/core';
+import { type DiskCallback, DiskError, type DiskFile, declareBorrower, invariant } from '@smalti/core';
 import { blockBytes, type SectorFile } from './sector-file.ts';
 import type { DiskUser, SimDisk, Submission } from './sim-disk.ts';
 
 /** A file handle that belongs to one process. */
 export class SimFile implements DiskFile {
+  static {
+    declareBorrower(SimFile.prototype.readAt);
+  }
+
   readonly path: string;
   readonly #disk: SimDisk;
   readonly #user: DiskUser;
@@ -41,9 +45,13 @@ export class SimFile implements DiskFile {
     this.#submit(submission, done);
   }
 
-  readAt(offset: number, length: number, done: DiskCallback<Uint8Array>): void {
+  readAt(offset: number, length: number, done: DiskCallback<Uint8Array>, target?: Uint8Array): void {
     checkRange(offset, length);
-    const effect = (): Uint8Array => this.#read(offset, length);
+    const effect = (): Uint8Array => {
+      const bytes = this.#read(offset, length);
+      target?.set(bytes);
+      return target?.subarray(0, bytes.length) ?? bytes;
+    };
     this.#submit({ kind: 'read', path: this.path, offset, length, effect }, done);
   }
 

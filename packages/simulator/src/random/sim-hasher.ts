@@ -1,6 +1,6 @@
 import { hmac } from '@noble/hashes/hmac.js';
 import { sha256 } from '@noble/hashes/sha2.js';
-import type { Hasher } from '@smalti/core';
+import { declareBorrower, type Hasher } from '@smalti/core';
 
 const CRC_TABLE = createCrcTable();
 /** Up to this length, computing a CRC in JavaScript is faster than a native call. */
@@ -22,18 +22,18 @@ const nativeCrc32 = host?.getBuiltinModule?.('zlib')?.crc32;
 
 /** This stateless `Hasher` uses the runtime's native hashes if it has them, and plain JavaScript otherwise. The results are the same. */
 export const simHasher: Hasher = Object.freeze({
-  crc32(bytes: Uint8Array, seed = 0): number {
+  crc32: declareBorrower((bytes: Uint8Array, seed = 0): number => {
     if (nativeCrc32 && bytes.length > MAX_JS_CRC_BYTES) return nativeCrc32(bytes, seed >>> 0);
     let crc = ~seed;
     for (const byte of bytes) crc = (CRC_TABLE[(crc ^ byte) & 0xff] as number) ^ (crc >>> 8);
     return ~crc >>> 0;
-  },
+  }),
 
-  sha256(...parts: readonly Uint8Array[]): Uint8Array {
+  sha256: declareBorrower((...parts: readonly Uint8Array[]): Uint8Array => {
     const hash = nativeCrypto?.createHash('sha256') ?? sha256.create();
     for (const part of parts) hash.update(part);
     return new Uint8Array(hash.digest());
-  },
+  }),
 
   hmacSha256(key: Uint8Array, ...parts: readonly Uint8Array[]): Uint8Array {
     const hash = hmac.create(sha256, key);

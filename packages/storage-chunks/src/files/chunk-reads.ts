@@ -1,4 +1,4 @@
-import { type ChunkName, DiskError } from '@smalti/core';
+import { type ChunkName, type DiskCallback, DiskError, isBorrower } from '@smalti/core';
 import { isNameOf } from '@smalti/core/checkpoint';
 import { run as runSteps, type Steps, TimeSlice } from '@smalti/core/steps';
 import type { ChunkIndex, ChunkLocation } from '../chunk-index.ts';
@@ -10,9 +10,15 @@ const MAX_GAP = 16 * 1024;
 /** The maximum bytes in one read, unless a single chunk is larger. */
 const MAX_RUN = 512 * 1024;
 
+/** A response to a peer. Its chunks are read into its own buffers, which no other request shares. */
+export interface PeerResponse {
+  readonly allocate: (length: number) => Uint8Array;
+}
+
 /** A pending request for a chunk. */
 interface ChunkRequest extends ChunkLocation {
   readonly name: ChunkName;
+  readonly response: PeerResponse | undefined;
   readonly done: (bytes: Uint8Array | null) => void;
 }
 
@@ -42,7 +48,7 @@ export class ChunkReads {
   }
 
   /** Reads a chunk. `done` receives null if the chunk is missing, damaged or unreadable. Only a damaged chunk is removed from the index. */
-  get(name: ChunkName, done: (bytes: Uint8Array | null) => void): void {
+  get(name: ChunkName, done: (bytes: Uint8Array | null) => void, response?: PeerResponse): void {
     const place = this.#index.get(name);
     if (place === null) {
       this.#missingCallbacks.push(() => done(null));
@@ -50,7 +56,7 @@ export class ChunkReads {
       const { pack, at, length } = place;
       // Keep the file until this read has finished.
       pack.reading += 1;
-      this.#requests.push({ name, pack, at, length, done });
+      this.#requests.push({ name, pack, at, length, response, done });
     }
     if (this.#isScheduled) return;
     this.#isScheduled = true;
@@ -89,10 +95,10 @@ export class ChunkReads {
   }
 
   #read(run: readonly ChunkRequest[]): void {
-    const [{ pack, at }] = run as readonly [ChunkRequest];
+    const [{ pack, at, response }] = run as readonly [ChunkRequest];
     const length = endOf(run) - at;
-    const used = run.reduce((sum, chunk) => sum + chunk.length, 0);
-    pack.file.readAt(at, length, (error, bytes) => {
+    const isSparse = 2 * run.reduce((sum, chunk) => sum + chunk.length, 0) < length;
+    const onRead: DiskCallback<Uint8Array> = (error, bytes) => {
       if (error !== null && run.length > 1) {
         // Retry each chunk separately, so that one unreadable sector does not lose the neighbouring chunks.
         for (const one of run) this.#read([one]);
@@ -100,12 +106,17 @@ export class ChunkReads {
       }
       pack.reading -= run.length;
       // Return views of the buffer, or copies if views would keep a mostly unused buffer alive.
-      const kept = (chunk: Uint8Array): Uint8Array => (2 * used < length ? chunk.slice() : chunk);
+      const kept = (chunk: Uint8Array): Uint8Array => (isSparse ? chunk.slice() : chunk);
       runSteps(this.#deliver(run, error === null ? { bytes, at, kept } : null, error), (thrown) => {
         // An exception from a caller's callback is a bug, and must not be swallowed.
         if (thrown !== null) throw thrown;
       });
-    });
+    };
+    const { crc32, sha256, sha256Hex = sha256 } = this.#env.hasher;
+    const mayLend = [pack.file.readAt, crc32, sha256Hex].every(isBorrower);
+    // The chunks of a sparse run are copied, so the response need not keep a buffer for it.
+    if (response === undefined || isSparse || !mayLend) pack.file.readAt(at, length, onRead);
+    else pack.file.readAt(at, length, onRead, response.allocate(length));
   }
 
   /**
@@ -118,7 +129,7 @@ export class ChunkReads {
     for (const one of run) {
       const from = one.at - (found?.at ?? 0);
       const chunk = found?.kept(found.bytes.subarray(from, from + one.length)) ?? null;
-      const isGood = chunk !== null && this.#verify(one.name, one, chunk);
+      const isGood = chunk !== null && this.#verify(one.name, one, chunk, one.response !== undefined);
       if (!isGood) this.#onReadFailed(one.name, one, error);
       one.done(isGood ? chunk : null);
       if (!timeSlice.did(one.length)) continue;
@@ -128,9 +139,15 @@ export class ChunkReads {
     scheduler.pacer?.worked(timeSlice.elapsedMs);
   }
 
-  #verify(name: ChunkName, { length }: ChunkLocation, bytes: Uint8Array): boolean {
-    const isGood = bytes.length === length && isNameOf(name, bytes, this.#env.hasher);
-    if (isGood) this.#index.markVerified(name);
+  /** A peer verifies the SHA-256 itself. To notice damage on this disk, the CRC of bytes that were verified before is enough. */
+  #verify(name: ChunkName, { length }: ChunkLocation, bytes: Uint8Array, isForPeer = false): boolean {
+    if (bytes.length !== length) return false;
+    const { hasher } = this.#env;
+    const crc = isForPeer ? hasher.crc32(bytes) : undefined;
+    const isGood =
+      (crc !== undefined && /* mark: serves-unchecked */ this.#index.hasCrc(name, crc)) ||
+      isNameOf(name, bytes, hasher);
+    if (isGood) this.#index.markVerified(name, crc);
     return isGood;
   }
 
@@ -171,6 +188,7 @@ function groupIntoRuns(wanted: readonly ChunkRequest[]): readonly (readonly Chun
     const together =
       first !== undefined &&
       first.pack === one.pack &&
+      first.response === one.response &&
       one.at - end <= MAX_GAP &&
       one.at + one.length - first.at <= MAX_RUN;
     if (!together) {

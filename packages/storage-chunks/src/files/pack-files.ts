@@ -13,7 +13,7 @@ import type { ChunkIndex } from '../chunk-index.ts';
 import { isDiskFull } from '../errors.ts';
 import { bytesInBatch, encodeBatch, roundUpToSector } from '../format/batch.ts';
 import { listChunks } from '../format/index-file.ts';
-import { ChunkReads } from './chunk-reads.ts';
+import { ChunkReads, type PeerResponse } from './chunk-reads.ts';
 import type { Environment } from './environment.ts';
 import { IndexFiles } from './index-files.ts';
 import { returnWriter, takeWriter } from './kept-writer.ts';
@@ -88,19 +88,26 @@ export class PackFiles {
   }
 
   /** Reads several chunks, each as {@link get} does. */
+  getMany(
+    names: readonly ChunkName[],
+    done: (chunks: (Uint8Array | null)[]) => void,
+    response?: PeerResponse,
+  ): void {
+    const chunks: (Uint8Array | null)[] = names.map(() => null);
+    let left = names.length;
+    if (left === 0) this.#env.scheduler.endOfTurn(() => done(chunks));
+    for (const [i, name] of names.entries()) {
+      const onRead = (bytes: Uint8Array | null): void => {
+        chunks[i] = bytes;
+        if (--left === 0) done(chunks);
+      };
+      this.#reader.get(name, onRead, response);
+    }
+  }
+
+  /** Calls {@link getMany} as a step. */
   read(names: readonly ChunkName[]): Steps<(Uint8Array | null)[]> {
-    return call((done) => {
-      const answers: (Uint8Array | null)[] = names.map(() => null);
-      let left = names.length;
-      if (left === 0) this.#env.scheduler.endOfTurn(() => done(null, answers));
-      for (const [i, name] of names.entries()) {
-        this.get(name, (bytes) => {
-          answers[i] = bytes;
-          left -= 1;
-          if (left === 0) done(null, answers);
-        });
-      }
-    });
+    return call((done) => this.getMany(names, (chunks) => done(null, chunks)));
   }
 
   /**
@@ -158,12 +165,14 @@ export class PackFiles {
     const numbers = { sequence: this.#batchSequence, pack: pack.number };
     const writer = takeWriter();
     const { bytes, head, placed } = encodeBatch(chunks, numbers, hasher, writer);
+    const crcs = placed.map((chunk) => hasher.crc32(chunk.bytes));
     scheduler.pacer?.worked(clock.now() - began);
     // Large batches skip preallocation, because zero-filling would write their bytes twice.
     if (bytes.length < PREALLOCATION_BYTES) yield* this.#allocate(pack, pack.end + bytes.length);
     yield* this.#truncateIfFull(pack, writeAndSync(pack.file, pack.end, bytes));
     pack.allocated = Math.max(pack.allocated, pack.end + bytes.length);
-    for (const { name, bytes: chunk, at } of placed) this.#index.set(name, pack, pack.end + at, chunk.length);
+    for (const [i, { name, bytes: chunk, at }] of placed.entries())
+      this.#index.set(name, pack, pack.end + at, chunk.length, crcs[i]);
     this.indexFiles.add(pack, { at: pack.end, head, chunks: listChunks(placed) });
     pack.end += roundUpToSector(bytes.length);
     returnWriter(writer);

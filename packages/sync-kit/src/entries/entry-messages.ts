@@ -1,4 +1,4 @@
-import { type Codec, DecodeError, reusedWriter } from '@smalti/core';
+import { type Codec, DecodeError, declareBorrower, reusedWriter } from '@smalti/core';
 import protobuf from 'protobufjs/minimal.js';
 import { smalti } from '../generated/messages.js';
 
@@ -61,7 +61,9 @@ export type EntryMessage = EntryAsk | EntryRange | EntryFetch | EntryRun | Entry
 
 /** The codec for wire version 1 of entry messages. Decoded frames are views into the input. */
 export const entryCodec: Codec<EntryMessage> = {
-  encode: (message) => withWriter((writer) => Schema.encode({ [message.type]: message }, writer)),
+  encode: declareBorrower((message: EntryMessage) =>
+    withWriter((writer) => Schema.encode({ [message.type]: message }, writer)),
+  ),
   decode(bytes) {
     let read: InstanceType<typeof Schema>;
     try {

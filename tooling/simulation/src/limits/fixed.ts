@@ -199,6 +199,8 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   'a performance tuning that does not affect behaviour': [
     'raft/supported-checkpoint',
     'core/headroom',
+    'core/buffer-pool',
+    'snapshot-sync/chunk-server:MAX_POOL_IDLE_MS',
     'raft/applier:MAX_BATCH_MS',
     'core/byte-writer:SHORT_BYTES',
     'raft/entry-window:MAX_UNPACKED_BYTES',

@@ -11,7 +11,7 @@ import {
   type SyncProvider,
   type Term,
 } from '@smalti/core';
-import type { Framer } from '@smalti/core/internal';
+import { type Framer, forwardingTo } from '@smalti/core/internal';
 import type { EntryRun, LogReplayMessage } from '@smalti/log-replay';
 import { type ChunksAnswer, falsifyChunks } from './false-chunks.ts';
 import { ProviderProbe } from './provider-probe.ts';
@@ -132,13 +132,13 @@ export class FaultyProvider {
         if (typeof value !== 'function') return value;
         const call = value.bind(target);
         if (name !== 'sendTo') return call;
-        return (peer: PeerId, message: SyncMessage): boolean => {
+        return forwardingTo([value], (peer: PeerId, message: SyncMessage): boolean => {
           if (this.probe.takesResponse(message)) return true;
           const output = this.#responsesFor(message);
           for (const each of output.slice(0, -1)) call(peer, each);
           const last = output.at(-1);
           return last === undefined || call(peer, last);
-        };
+        });
       },
     });
   }
@@ -194,7 +194,12 @@ export class FaultyProvider {
     }
     if (message.type === 'parts') {
       const earlier = this.#earlierChunks;
-      this.#earlierChunks = [...earlier.slice(-3), message];
+      const { type, nonce, id, parts } = message;
+      // The chunks are copied, because the provider reuses their buffers.
+      this.#earlierChunks = [
+        ...earlier.slice(-3),
+        { type, nonce, id, parts: parts.map((part) => part.slice()) },
+      ];
       return lie && falsifyChunks(lie, message, earlier);
     }
     return null;

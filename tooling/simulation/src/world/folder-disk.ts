@@ -1,4 +1,5 @@
 import { type Disk, type DiskCallback, DiskError, type DiskFile } from '@smalti/core';
+import { forwardingTo } from '@smalti/core/internal';
 
 /** Presents a folder of a disk as a disk. Faults of the underlying disk affect it too. */
 export function folderDisk(disk: Disk, folder: string): Disk {
@@ -23,7 +24,7 @@ function withRelativePath(file: DiskFile, path: string): DiskFile {
   return {
     path,
     writeAt: (offset, bytes, done) => file.writeAt(offset, bytes, done),
-    readAt: (offset, length, done) => file.readAt(offset, length, done),
+    readAt: forwardingTo([file.readAt], file.readAt.bind(file)),
     ...(file.readNow === undefined ? {} : { readNow: file.readNow.bind(file) }),
     ...(file.park === undefined ? {} : { park: file.park.bind(file) }),
     sync: (done) => file.sync(done),

@@ -1,4 +1,5 @@
 import type { Clock, SnapshotLease, SnapshotStore } from '@smalti/core';
+import { forwardingTo } from '@smalti/core/internal';
 import type { Oracle } from '../observe/oracle.ts';
 import type { CrashPoints } from './crash-points.ts';
 
@@ -36,7 +37,8 @@ export function observedSnapshots(
     has: (name) => store.has(name),
     hasTree: (name) => store.hasTree?.(name) === true,
     collectNow: () => store.collectNow?.(),
-    get: (name, done) => store.get(name, done),
+    get: forwardingTo([store.get], store.get.bind(store)),
+    ...(store.getMany && { getMany: forwardingTo([store.getMany], store.getMany.bind(store)) }),
     ...(store.getNow === undefined ? {} : { getNow: store.getNow.bind(store) }),
     put: (chunks, done, onProgress) => {
       for (const [name, bytes] of chunks) oracle.checkpoints.recordChunk(name, bytes);

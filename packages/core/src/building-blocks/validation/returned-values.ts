@@ -1,4 +1,5 @@
 /* Checks of the values that state machines, codecs and plugins return. Types do not catch every mistake: an async method satisfies `void`. */
+import { forwardingTo, isBorrower } from '../../codec/buffer-pool.ts';
 import { type Codec, needsCopies, withoutCopies } from '../../codec/codec.ts';
 import { PluginMismatch } from '../../contracts/descriptor.ts';
 
@@ -63,13 +64,15 @@ export function describeType(value: unknown): string {
 export function checkedCodec<T>(codec: Codec<T>, field: string, owner: string): Codec<T> {
   const [encode, decode] = [`${field}.encode of ${owner}`, `${field}.decode of ${owner}`];
   const copies = needsCopies(codec);
+  // A function that replaces a borrower later must not receive its pooled arrays.
+  const borrower = isBorrower(codec?.encode) ? codec.encode : null;
   return withoutCopies({
-    encode(value) {
+    encode: forwardingTo([borrower], (value: T) => {
       if (typeof codec?.encode !== 'function') throw missingMethod(encode);
-      const bytes = codec.encode(value);
+      const bytes = (borrower ?? codec.encode).call(codec, value);
       if (isBytes(bytes)) return copies ? copyOf(bytes) : bytes;
       throw wrongResult(encode, synchronous(bytes, encode), 'a Uint8Array');
-    },
+    }),
     decode(bytes) {
       if (typeof codec?.decode !== 'function') throw missingMethod(decode);
       return synchronous(codec.decode(copies ? copyOf(bytes) : bytes), decode);

@@ -72,6 +72,18 @@ export interface SnapshotStore {
    */
   get(name: ChunkName, done: StoreCallback<Uint8Array | null>): void;
   /**
+   * Reads the chunks of one response to a peer, and gives for each name what `get` would. The peer verifies their hashes, so a cheaper
+   * check for corruption is enough. The store may read into arrays from `allocate`, which it must not use after it has called `done`.
+   *
+   * The method is called only if both it and `get` were passed to `declareBorrower` before the group started. A wrapper that replaces
+   * `get` therefore still sees every read.
+   */
+  getMany?(
+    names: readonly ChunkName[],
+    allocate: (length: number) => Uint8Array,
+    done: StoreCallback<readonly (Uint8Array | null)[]>,
+  ): void;
+  /**
    * Reads a chunk synchronously, and verifies it against its name. Returns null if the chunk is missing or corrupt. As after `get`,
    * a corrupt chunk then counts as missing, and can be put again. The method never throws: a store that has failed or is closed returns
    * null. Otherwise, null while `has` stays true means a temporary failure, such as an I/O error. A store that cannot read

@@ -23,6 +23,15 @@ export interface SnapshotView {
   /** Reads a chunk, like {@link SnapshotStore.get}. `done` receives null if the chunk is missing or corrupt. */
   get(name: ChunkName, done: StoreCallback<Uint8Array | null>): void;
   /**
+   * Reads chunks for a peer, like {@link SnapshotStore.getMany}. Each name counts as a read. Only a provider's view has the method, and
+   * only if the store supports it.
+   */
+  getMany?(
+    names: readonly ChunkName[],
+    allocate: (length: number) => Uint8Array,
+    done: StoreCallback<readonly (Uint8Array | null)[]>,
+  ): void;
+  /**
    * Protects chunks from garbage collection until `untilMs` on the monotonic clock, like {@link SnapshotStore.lease}, and returns the
    * lease.
    */

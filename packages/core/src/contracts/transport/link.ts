@@ -16,6 +16,8 @@ export interface Link {
    * If it throws for a message, the node stops with `PLUGIN_MISMATCH`. In a handshake or keepalive, the node logs that code and ends the
    * link.
    *
+   * If the method was passed to `declareBorrower`, a `body` in the bulk lane may be a pooled array.
+   *
    * @param topic marks a frame that supersedes earlier frames with the same topic and lane, which may be dropped if they are still queued.
    *   The frame may be sent after frames that were queued later.
    */

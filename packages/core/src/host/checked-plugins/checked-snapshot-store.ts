@@ -1,3 +1,4 @@
+import { wrongResult } from '../../building-blocks/validation/returned-values.ts';
 import {
   ANYTHING,
   BYTES,
@@ -11,7 +12,10 @@ import {
   withShape,
 } from '../../building-blocks/validation/shapes.ts';
 import { MANIFEST } from '../../building-blocks/validation/stored-shapes.ts';
+import { declareBorrower, isBorrower } from '../../codec/buffer-pool.ts';
+import { allocateWithHeadroom } from '../../codec/headroom.ts';
 import { checkDescriptor } from '../../contracts/descriptor.ts';
+import type { StoreCallback } from '../../contracts/storage/log-store.ts';
 import type {
   ChunkName,
   Manifest,
@@ -50,7 +54,17 @@ export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & S
     onProgress?.();
   };
   const [get, put, commit] = [method('get'), method('put'), method('commit')];
-  const [drop, close] = [method('drop'), method('close')];
+  const [getMany, drop, close] = [method('getMany'), method('drop'), method('close')];
+  const checkedGetMany: NonNullable<SnapshotStore['getMany']> = (names, allocate, done) =>
+    getMany.call(
+      [names, isBorrower(store.getMany) ? allocate : allocateWithHeadroom],
+      done,
+      (chunks, name) => {
+        withShape(chunks, listOf(CHUNK_SHAPE), name, 'gave');
+        if (chunks.length === names.length) return chunks;
+        throw wrongResult(name, chunks, `one result for each of the ${names.length} names`);
+      },
+    );
   // No checkpoint waits for this call, so it is not watched.
   const measure = new StoreMethod(guard, store, '', 'measureFreeSpace');
   const manifests = guard.wrapQuery(store, '', 'manifests', listOf(MANIFEST), (): readonly Manifest[] => []);
@@ -68,8 +82,10 @@ export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & S
     manifests,
     has,
     ...(typeof store.hasTree === 'function' ? { hasTree } : {}),
-    get: (name, done) =>
+    get: declareBorrower((name: ChunkName, done: StoreCallback<Uint8Array | null>) =>
       get.call([name], done, (bytes, method) => withShape(bytes, CHUNK_SHAPE, method, 'gave')),
+    ),
+    ...(supportsGetMany(store) ? { getMany: declareBorrower(checkedGetMany) } : {}),
     ...(typeof store.getNow === 'function' ? { getNow } : {}),
     put: (chunks, done, onProgress) => put.call([chunks], done, undefined, recording(onProgress)),
     commit: (manifest, done, onProgress) => commit.call([manifest], done, undefined, recording(onProgress)),
@@ -95,6 +111,13 @@ export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & S
     ...(typeof store.onDamage === 'function' ? { onDamage: guard.wrapCommand(store, '', 'onDamage') } : {}),
     close: (done) => close.call([], done),
   };
+}
+
+/** Returns true if the store's `getMany` may be called. */
+export function supportsGetMany<Store extends Pick<SnapshotStore, 'get' | 'getMany'>>(
+  store: Store,
+): store is Store & Required<Pick<SnapshotStore, 'getMany'>> {
+  return isBorrower(store.get) && isBorrower(store.getMany);
 }
 
 /** Returns the newest checkpoint format version that the store can hold. */

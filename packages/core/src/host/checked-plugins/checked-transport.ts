@@ -12,6 +12,7 @@ import {
   shape,
   withShape,
 } from '../../building-blocks/validation/shapes.ts';
+import { declareBorrower, lendTo } from '../../codec/buffer-pool.ts';
 import { checkDescriptor } from '../../contracts/descriptor.ts';
 import type {
   Bond,
@@ -179,7 +180,10 @@ function checkedBond(bond: Bond, guard: PluginGuard): Bond {
     group,
     protocol,
     pulse: pulse ? checkedPulse(pulse, guard) : undefined,
-    send: (lane, bytes, topic) => guard.violation === null && send(lane, bytes, topic),
+    send: declareBorrower<Bond['send']>(
+      (lane, bytes, topic) =>
+        guard.violation === null && send(lane, lane === 'bulk' ? lendTo(bond.send, bytes) : bytes, topic),
+    ),
     queued: guard.wrapQuery(bond, 'bond.', 'queued', NUMBER, () => 0),
     close: guard.wrapCommand(bond, 'bond.', 'close'),
   };

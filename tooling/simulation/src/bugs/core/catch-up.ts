@@ -1,6 +1,8 @@
 import { type Bug, bugsFor } from '../bug.ts';
 import { simulate } from './simulate.ts';
 
+const REUSED_BUFFERS_TEST = 'tooling/integration-tests/test/catch-up/reused-buffers.test.ts';
+
 /** Bugs in catch-up, and in changing the sync strategies of a running group. */
 export const CATCH_UP_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^a follower makes progress:/, {
@@ -10,6 +12,35 @@ export const CATCH_UP_BUGS: readonly Bug[] = [
       file: 'packages/sync-kit/src/entries/entry-session.ts',
       find: '    fetcher.hedge();\n    fetcher.plan();',
       replace: '    if (requests.nextId === 1) fetcher.plan();',
+    },
+  }),
+  ...bugsFor(simulate, /^no peer is blamed without cause:/, {
+    'read-buffer-released-early': {
+      what: 'A provider releases the buffers of a response before it has sent the response',
+      seed: 1,
+      file: 'packages/snapshot-sync/src/chunk-server.ts',
+      find: '    state.reading -= 1;',
+      replace: '    state.reading -= 1;\n    job.loan.release();',
+    },
+  }),
+  ...bugsFor(REUSED_BUFFERS_TEST, /while it waits for compression/, {
+    'queued-message-released-early': {
+      what: 'A pooled message is released while it waits to be compressed',
+      file: 'packages/raft/src/catch-up/sync-channel.ts',
+      find: '    const release = retainBuffer(bytes);',
+      replace: '    const release = retainBuffer(bytes);\n    release?.();',
+    },
+  }),
+  ...bugsFor(REUSED_BUFFERS_TEST, /gets no reused buffer/, {
+    'lends-to-anyone': {
+      what: 'A plugin that never releases buffers receives a pooled one',
+      marks: { 'lends-to-anyone': 'true' },
+    },
+  }),
+  ...bugsFor(REUSED_BUFFERS_TEST, /finds and repairs/, {
+    'serves-unchecked': {
+      what: 'A provider serves chunks without checking them',
+      marks: { 'serves-unchecked': 'true' },
     },
   }),
   ...bugsFor(simulate, /^byte budgets hold:/, {

@@ -1,3 +1,4 @@
+import { declareBorrower, lendTo } from '../../../codec/buffer-pool.ts';
 import type { Link } from '../../../contracts/transport/link.ts';
 import type { Bond, Lane, PeerIdentity, Refusal } from '../../../contracts/transport/transport.ts';
 import type { GroupId } from '../../../vocabulary/ids.ts';
@@ -33,6 +34,10 @@ export interface ChannelHost {
 
 /** A {@link Bond}: one channel of a link, after its handshake. */
 export class BondChannel implements Bond {
+  static {
+    declareBorrower(BondChannel.prototype.send);
+  }
+
   readonly peer: PeerIdentity;
   readonly group: GroupId;
   readonly protocol: number;
@@ -76,8 +81,9 @@ export class BondChannel implements Bond {
       return false;
     }
     const link = this.host.unguardedLink ?? this.host.link;
-    if (topic === undefined) link.send(lane, this.#frameHeader, bytes);
-    else link.send(lane, this.#frameHeader, bytes, `${this.channel} ${topic}`);
+    const body = lane === 'bulk' ? lendTo(link.send, bytes) : bytes;
+    if (topic === undefined) link.send(lane, this.#frameHeader, body);
+    else link.send(lane, this.#frameHeader, body, `${this.channel} ${topic}`);
     return true;
   }
 
