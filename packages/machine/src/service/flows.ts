@@ -125,7 +125,7 @@ interface FlowsDeps {
 
 /**
  * A fair queue for the commands, or the queries, of a service. A *flow* is one source's calls of one handler. Its calls are *quick*, and run
- * in arrival order, unless its last run was costly or it has a backlog. Costly calls take turns: first among the lanes, then among the flows of a lane. So a
+ * in arrival order, unless its last run was costly. Costly calls take turns: first among the lanes, then among the flows of a lane. So a
  * handler with many callers gets no more turns than another.
  *
  * A call is classified when it reaches the front, so listing the next calls takes no longer in a long queue.
@@ -157,10 +157,7 @@ export class Flows<Item> {
     if (handler === undefined) return null;
     const flow = handler.bySource.get(call.caller || source);
     const lane = flow?.lane ?? handler.short;
-    // A call that overtook its flow's backlog would end the turns of that backlog.
-    const hasBacklog = flow !== undefined && flow.waiters.size > 0;
-    const isCostly =
-      hasBacklog || flow?.isCostly || (lane === handler.short && handler.isCostlyForNewSources);
+    const isCostly = flow?.isCostly || (lane === handler.short && handler.isCostlyForNewSources);
     const waitMs = this.#waitMsOf(lane);
     return (isCostly || waitMs > 0) && !this.#deps.isBarred(call) ? waitMs : null;
   }
@@ -194,12 +191,11 @@ export class Flows<Item> {
   }
 
   /**
-   * Records a run. It ends a turn if it was costly, or if its flow has waiting calls. Other runs do not, because the quick calls of a
-   * busy handler would then keep its waiting calls at the back.
-   *
+   * Records a run. Only a costly one ends a turn. Otherwise the quick calls of a busy handler would keep its waiting calls at the back.
    * @param isLong true if the run is to blame for a long block.
    */
-  record({ name, caller }: ServiceCall, source: Source, ms: number, isLong: boolean, now: number): void {
+  record(call: ServiceCall, source: Source, ms: number, isLong: boolean, now: number): void {
+    const { name, caller } = call;
     const isCostly = isLong || ms >= COSTLY_MS;
     // A call that runs no handler of the user never waits for a turn.
     if (isCostly && !this.#handlers.has(name) && name !== '' && !name.startsWith(HIDDEN_PREFIX))
@@ -214,17 +210,20 @@ export class Flows<Item> {
     }
     if (flow === undefined) return;
     flow.isCostly = isCostly;
-    const endsTurn = isCostly || flow.waiters.size > 0;
-    if (isCostly) flow.costlyAt = now;
-    if (endsTurn) flow.lane.lastTurn = ++this.#turnCount;
+    if (isCostly) {
+      flow.costlyAt = now;
+      flow.lane.lastTurn = ++this.#turnCount;
+    }
     if (isLong) flow.longAt = now;
     if (isLong && long.flows.size === 0) long.lastTurn = ++this.#turnCount;
     // A flow that mixes quick and long inputs stays in the long lane, so that it does not hold up the short lane again and again.
     const lane = now - flow.longAt < this.#deps.recordMs ? long : short;
-    if (endsTurn || lane !== flow.lane) moveToEnd(flow, lane);
+    if (isCostly || lane !== flow.lane) moveToEnd(flow, lane);
+    // A backlog of quick calls would otherwise keep its turn until it is empty.
+    if (!isCostly) this.reclassify(call, source);
   }
 
-  /** Classifies the waiting calls of a flow again, because some of them are now barred, and fail without a turn. */
+  /** Classifies the waiting calls of a flow again, because some of them are now quick or barred, and need no turn. */
   reclassify({ name, caller }: ServiceCall, source: Source): void {
     for (const waiter of this.#handlers.get(name)?.bySource.get(caller || source)?.waiters ?? [])
       waiter.moveTo(null);

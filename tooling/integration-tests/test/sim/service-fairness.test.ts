@@ -349,7 +349,7 @@ it.each(['a', 'b'] as const)(
     await sim.complete(askGreedily(2));
     await sim.complete(ask());
     await sim.complete(Promise.all([...times(300, () => askGreedily(0.9)), ask()]));
-    expect(runs.lastIndexOf('other')).toBeLessThan(50);
+    expect(runs.lastIndexOf('other')).toBeLessThan(100);
   },
 );
 
