@@ -100,6 +100,17 @@ describe('the output of a handler', () => {
     expect(written[1000]?.slice(1048 * line.length)).toMatch(/^\nsmalti: .* dropped\n$/);
   });
 
+  it('keeps a bounded number of the callbacks of dropped writes', async () => {
+    const out = createStream([]);
+    const held = new HeldOutput([out]);
+    let calls = 0;
+    out.write('x'.repeat(16 * 1024 * 1024));
+    for (let i = 0; i < 11_000; i++) out.write('dropped', () => calls++);
+    held.release();
+    await nextTurn();
+    expect(calls).toBe(10_001);
+  });
+
   it('calls the callbacks of dropped writes', async () => {
     const out = createStream([]);
     const held = new HeldOutput([out]);
