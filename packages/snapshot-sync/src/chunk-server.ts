@@ -4,10 +4,9 @@ import {
   BufferPool,
   type ChunkName,
   isBorrower,
+  type Logger,
   type PeerId,
-  type SmaltiError,
   type SnapshotView,
-  type StoreCallback,
   type SyncProviderContext,
 } from '@smalti/core';
 import { Pace, ResponsePacing } from '@smalti/sync-kit';
@@ -150,8 +149,7 @@ export class ChunkServer {
 
   #trySend(peer: PeerId, message: ChunksMessage, cx: Context): boolean {
     // A wrapper of the context or of the codec may keep the message.
-    if (!isBorrower(cx.sendTo))
-      return cx.sendTo(peer, { ...message, parts: message.parts.map((part) => new Uint8Array(part)) });
+    if (!isBorrower(cx.sendTo)) return cx.sendTo(peer, { ...message, parts: copyAll(message.parts) });
     const loan = this.#startLoan(cx);
     const outgoing: OutgoingChunks = { ...message, allocate: loan.allocate };
     const isSent = cx.sendTo(peer, outgoing);
@@ -197,10 +195,9 @@ export class ChunkServer {
     const names = fetch.names.slice(chunks.length, chunks.length + count);
     job.isReading = true;
     this.#readsInFlight += names.length;
-    readChunks(snapshots, names, job.loan, (error, found) => {
+    readChunks(snapshots, names, job.loan, cx.logger, (found) => {
       job.isReading = false;
       this.#readsInFlight -= names.length;
-      if (error !== null) cx.logger.warn('could not read a chunk for a peer', { part: names[0], error });
       chunks.push(...found);
       for (const chunk of found) job.bytes += chunk?.length ?? 0;
       if (chunks.length < fetch.names.length && job.bytes < job.bound) {
@@ -223,9 +220,16 @@ export class ChunkServer {
     const { nonce, id } = fetch;
     this.#pace.spend(bytes, this.#settings.servedBytesPerSecond, cx.clock.now());
     this.#replyBytes += bytes;
-    const message: ChunksMessage = { type: 'parts', nonce, id, parts: chunks };
+    // The loan also holds the chunks that did not fit, and `servedBytes` does not count those.
+    const hasSurplus = job.bytes > 2 * bytes;
+    const message: ChunksMessage = { type: 'parts', nonce, id, parts: hasSurplus ? copyAll(chunks) : chunks };
+    if (hasSurplus) job.loan.release();
     state.kept.push({ message, loan: job.loan, bytes, since: cx.clock.now() });
   }
+}
+
+function copyAll(chunks: readonly Uint8Array[]): Uint8Array[] {
+  return chunks.map((chunk) => new Uint8Array(chunk));
 }
 
 /** Reads at least one chunk, in one call if the view allows that. `done` receives a result for each name, also after an error. */
@@ -233,20 +237,23 @@ function readChunks(
   snapshots: SnapshotView,
   names: readonly ChunkName[],
   loan: BufferLoan,
-  done: StoreCallback<readonly (Uint8Array | null)[]>,
+  logger: Logger,
+  done: (chunks: readonly (Uint8Array | null)[]) => void,
 ): void {
   const chunks: (Uint8Array | null)[] = names.map(() => null);
   if (isBorrower(snapshots.get) && isBorrower(snapshots.getMany)) {
-    snapshots.getMany?.(names, loan.allocate, (error, found) => done(error, error === null ? found : chunks));
+    snapshots.getMany?.(names, loan.allocate, (error, found) => {
+      if (error !== null) logger.warn('could not read the chunks for a peer', { error });
+      done(error === null ? found : chunks);
+    });
     return;
   }
   let left = names.length;
-  let firstError: SmaltiError | null = null;
   for (const [i, name] of names.entries()) {
     snapshots.get(name, (error, bytes) => {
-      firstError ??= error;
       if (error === null) chunks[i] = bytes;
-      if (--left === 0) done(firstError, chunks);
+      else logger.warn('could not read a chunk for a peer', { part: name, error });
+      if (--left === 0) done(chunks);
     });
   }
 }

@@ -271,6 +271,17 @@ describe('chunks that are read for a peer', () => {
     expect(countHashes(() => readAll(world, store, names))).toBe(names.length);
   });
 
+  it('take one read for each of two responses with the same chunks', () => {
+    const world = new World();
+    const reads = { count: 0, bytes: 0 };
+    const store = world.open({}, { disk: countingDisk(world.node.ports.disk, reads) });
+    world.keep(store, { manifest, chunks });
+    reads.count = 0;
+    store.getMany?.(names, new BufferPool().startLoan().allocate, () => {});
+    serve(world, store);
+    expect(reads.count).toBe(2);
+  });
+
   it('share no buffer with another read of the same turn', () => {
     const world = new World();
     const store = world.open({});

@@ -110,7 +110,7 @@ export interface CheckpointOptions {
  * These options limit the memory of a paged node. The *cache* holds recently read chunks. The *overlay* holds the changes that no
  * checkpoint has yet, and can reach four times its limit while the disk is full. A map's `clear()` needs no memory, whatever it deletes.
  *
- * The *chunk index* has no limit, and takes 64 bytes for each stored chunk. For each GB on disk, that is about 4 MB with chunks of 16
+ * The *chunk index* has no limit, and takes 68 bytes for each stored chunk. For each GB on disk, that is about 4 MB with chunks of 16
  * KiB, 17 MB with 4 KiB, and 30 MB with 2 KiB.
  *
  * The [status](docs/reference/status.md#paging) and the metrics `smalti_paging_*` show the cache, the overlay and the cold reads.

@@ -90,7 +90,9 @@ export class ChunkReads {
     this.#requests = [];
     this.#missingCallbacks = [];
     this.#isScheduled = false;
-    for (const run of groupIntoRuns(wanted)) this.#read(run);
+    for (const response of new Set(wanted.map((request) => request.response)))
+      for (const run of groupIntoRuns(wanted.filter((request) => request.response === response)))
+        this.#read(run);
     for (const notify of missing) notify();
   }
 
@@ -188,7 +190,6 @@ function groupIntoRuns(wanted: readonly ChunkRequest[]): readonly (readonly Chun
     const together =
       first !== undefined &&
       first.pack === one.pack &&
-      first.response === one.response &&
       one.at - end <= MAX_GAP &&
       one.at + one.length - first.at <= MAX_RUN;
     if (!together) {

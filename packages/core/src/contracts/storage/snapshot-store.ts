@@ -68,7 +68,7 @@ export interface SnapshotStore {
   /**
    * Reads a chunk, or gives null if it is missing or corrupt. After an I/O error a store should give null but keep the chunk, because
    * the runtime reads it again. The bytes may be a view into a shared buffer. Called for each chunk
-   * that is served or installed. A caller that needs many chunks requests them in one event loop turn.
+   * that is installed, or served without `getMany`. A caller that needs many chunks requests them in one event loop turn.
    */
   get(name: ChunkName, done: StoreCallback<Uint8Array | null>): void;
   /**
