@@ -1,10 +1,9 @@
-import { DecodeError, type SnapshotItem } from '@smalti/core';
+import { DecodeError, type ItemCursor, type SnapshotItem } from '@smalti/core';
 import { decodeScore, memberOfOrderKey, sortableScore } from './entries/number-text.ts';
 import { isStreamMember } from './entries/stream-format.ts';
 import type { Content, Entries, Entry, Type } from './entries/types.ts';
-import { concatLatin1, decodeText, textItem } from './items/value.ts';
+import { concatLatin1, currentText, decodeText, textItem } from './items/value.ts';
 import { expiryOf, type KvItem, textOf } from './values/item.ts';
-import { latin1Of } from './values/latin1-bytes.ts';
 
 /**
  * Describes one type of collection. Checkpoints, memory estimates and costs are derived from this record, so its numbers and encodings must
@@ -18,7 +17,7 @@ export interface DataType {
   /** Encodes an entry as a checkpoint item whose key is `prefix` followed by the member. */
   encode(prefix: string, member: string, item: KvItem): SnapshotItem;
   /** Decodes the value of an entry's checkpoint item. @throws DecodeError */
-  load(member: string, value: Uint8Array): KvItem;
+  load(member: string, item: ItemCursor): KvItem;
   /** Estimates the memory of `count` entries in a tree, whose members and values total `bytes`. */
   size(count: number, bytes: number): number;
   /** Returns an entry's key in the collection's `order` index; null if the entry is not indexed. */
@@ -34,7 +33,7 @@ export const DATA_TYPES: Readonly<Record<Type, DataType>> = {
     tag: 1,
     since: 3,
     encode: textItem,
-    load: (_, value) => decodeText(value),
+    load: (_, item) => decodeText(item),
     size: (count, bytes) => 72 * count + bytes,
     orderOf(member, item) {
       const at = expiryOf(item);
@@ -47,7 +46,7 @@ export const DATA_TYPES: Readonly<Record<Type, DataType>> = {
     tag: 2,
     since: 3,
     encode: plainItem,
-    load: (_, value) => latin1Of(value, 0),
+    load: (_, item) => currentText(item),
     size: (count, bytes) => 72 * count + bytes,
     orderOf: () => null,
     scan: (content, rank, backwards) => walk(content, rank, backwards, ([, item]) => textOf(item)),
@@ -114,8 +113,8 @@ function checkingLoader(
   isValid: (member: string, text: string) => boolean,
   problem: string,
 ): DataType['load'] {
-  return (member, value) => {
-    const text = latin1Of(value, 0);
+  return (member, item) => {
+    const text = currentText(item);
     if (!isValid(member, text)) throw new DecodeError(problem, 0);
     return text;
   };

@@ -132,6 +132,34 @@ describe('a keyspace that is loaded from a checkpoint', () => {
     expect([deadlines.size, collections.expiringHashes]).toEqual([200, 100]);
     expect(set.mock.calls.filter(([key]) => typeof key === 'object')).toEqual([]);
   });
+
+  const SCORES = [0, -0, -1.5, 1e300, 5e-324, Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY];
+  it.each([
+    ['rising', (i: number) => i - 150, false],
+    ['equal', () => 7, false],
+    ['falling', (i: number) => 150 - i, true],
+    ['mixed', (i: number) => SCORES[i % 11] ?? i, true],
+  ])(
+    'indexes a sorted set with %s scores, and searches only for those out of order',
+    (_, scoreOf, searches) => {
+      const source = new KvMachine();
+      const items = times(300, (i) => [scoreOf(i), `${1000 + i}`, 'v'] as const);
+      const when = { nx: false, xx: false, gt: false, lt: false };
+      const options = { changed: false, keep: false };
+      source.apply({ op: 'zadd', key: 'z', when, options, items }, { time: START });
+      const snapshot = source.emptySnapshot(source.version);
+      const set = vi.spyOn(OrderedTree.prototype, 'set');
+      onTestFinished(() => set.mockRestore());
+      appendAll(source, snapshot);
+      const orderOf = (each: Snapshot) => [
+        ...((each as KvSnapshot).content.main.collections.get('z')?.order?.walk() ?? []),
+      ];
+      expect(orderOf(snapshot)).toHaveLength(300);
+      expect(orderOf(snapshot)).toEqual(orderOf(source.createSnapshot()));
+      // The member that makes the set too large to stay packed is always searched for, before and after a split.
+      expect(set.mock.calls.filter(([, value]) => value === '').length > 2).toBe(searches);
+    },
+  );
 });
 
 it('the loader of deadlines sorts any times, and adds a bounded number in each step', () => {

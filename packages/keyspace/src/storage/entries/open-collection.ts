@@ -143,7 +143,7 @@ export class OpenCollection implements Draft {
     this.#beginWrite();
     if (this.#entries instanceof Tree) {
       this.#entries.append(member, item);
-      this.#indexEntry(member, item);
+      this.#indexEntry(member, item, true);
     } else this.set(member, item);
   }
 
@@ -292,13 +292,15 @@ export class OpenCollection implements Draft {
     if (expiryOf(item) !== null) this.#expiringBytes += sign * (member.length + EXPIRY_OVERHEAD_BYTES);
   }
 
-  #indexEntry(member: string, item: KvItem): void {
+  /** @param isLikelyLast tries the end of the `order` index before a search. Jobs have nearly the same order by id and by score. */
+  #indexEntry(member: string, item: KvItem, isLikelyLast = false): void {
     this.#adjustBytes(member, item, 1);
     const place = this.#dataType.orderOf(member, item);
     if (place === null) return;
     this.#hasExpiries ||= this.type === 'hash';
-    if (this.#orderIndex instanceof Tree) this.#orderIndex.set(place, '');
-    else this.#orderIndex = null;
+    if (!(this.#orderIndex instanceof Tree)) this.#orderIndex = null;
+    else if (isLikelyLast) this.#orderIndex.append(place, '');
+    else this.#orderIndex.set(place, '');
   }
 
   /** Removes an entry from the byte count and the `order` index. */

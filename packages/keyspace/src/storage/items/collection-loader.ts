@@ -65,7 +65,7 @@ export class CollectionLoader {
       current.last = member;
       const { collections } = this.#content;
       current.open ??= collections.open(current.type, collections.get(current.key) ?? null, 0);
-      current.open.append(member, DATA_TYPES[current.type].load(member, currentValue(item)));
+      current.open.append(member, DATA_TYPES[current.type].load(member, item));
       return true;
     }
     const head = latin1Of(item.keyBytes, item.keyFrom, item.keyTo);

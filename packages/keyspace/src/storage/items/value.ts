@@ -19,13 +19,17 @@ export function textItem(prefix: string, key: string, item: KvItem): SnapshotIte
   return { key: concatLatin1(prefix, key), value: writer.raw(text).finish() };
 }
 
-/** @throws DecodeError */
-export function decodeText(bytes: Uint8Array): KvItem {
-  if (bytes[0] === NO_EXPIRY) return latin1Of(bytes, 1);
-  const reader = new Latin1Reader(bytes);
-  const at = readExpiry(reader);
-  if (at === null) throw new DecodeError('invalid value', 0);
-  return { at, value: reader.rest() };
+/** Decodes the cursor's current value as a string with an optional expiry. @throws DecodeError */
+export function decodeText(item: ItemCursor): KvItem {
+  const at = currentExpiry(item);
+  return at === null
+    ? currentText(item, PLAIN_HEAD_BYTES)
+    : { at, value: currentText(item, EXPIRY_HEAD_BYTES) };
+}
+
+/** Returns the cursor's current value as a latin1 string, without its first `headBytes`. */
+export function currentText({ valueBytes, valueFrom, valueTo }: ItemCursor, headBytes = 0): string {
+  return latin1Of(valueBytes, valueFrom + headBytes, valueTo);
 }
 
 /** Returns the section of the cursor's current item, which is the first byte of its key; 0 for an empty key. */
