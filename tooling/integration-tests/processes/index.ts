@@ -7,6 +7,7 @@ export { readAll } from './audit.ts';
 export { Cluster, type ClusterOptions, FAST_ELECTIONS } from './cluster.ts';
 export { ClusterNode, type NodeStatus } from './cluster-node.ts';
 export { type Answer, classifyError } from './connection.ts';
+export { fill } from './fill.ts';
 export { type HttpAnswer, http } from './http.ts';
 export { Namespaces } from './namespaces.ts';
 export { Operator, tokenFlags } from './operator.ts';
