@@ -1,8 +1,6 @@
 /** The reference cluster: the `smalti` command, and the parts that each of its nodes is made of. */
 import { runCommand } from '@smalti/cli';
-import { logReplay } from '@smalti/log-replay';
 import { protocols } from '@smalti/server';
-import { snapshotSync } from '@smalti/snapshot-sync';
 import { openChunks } from '@smalti/storage-chunks';
 import { openWal } from '@smalti/storage-wal';
 import { wsTransport } from '@smalti/transport-ws';
@@ -18,9 +16,12 @@ await runCommand({
     // Nodes exchange messages over WebSockets.
     transport: wsTransport,
 
-    // A lagging node either replays the missing entries or fetches the changed chunks of a checkpoint. If you add another strategy to
-    // this list, the node tries that strategy first.
-    strategies: [logReplay(), snapshotSync()],
+    // Every node runs autoSync([logReplay(), snapshotSync()]). For each catch-up, autoSync picks the cheaper of the two: replaying the
+    // missing entries, or fetching the changed chunks of a checkpoint. The flag --sync makes it prefer one.
+    //
+    // This list adds strategies of your own, which a node tries before autoSync. It cannot remove a built-in strategy: listing
+    // logReplay(options) or snapshotSync(options) only sets that strategy's options.
+    strategies: [],
   },
 
   // Clients use the Redis protocol, HTTP and the dashboard.
