@@ -101,6 +101,20 @@ export class OwnCluster {
     return bootstrap || configuredPeers.size > 1;
   }
 
+  /** Explains the wait of an uninitialized node whose options neither create nor name a cluster. It is null for any other node. */
+  get missingOptions(): string | null {
+    const { mayJoin, cluster, identity } = this.#options;
+    if (this.#genesisEntry !== null || this.#mayBootstrap || mayJoin || cluster !== null) return null;
+    const advice = this.#listsOtherPeers
+      ? `to bootstrap a cluster with its peers, list ${identity.node} in peers too`
+      : `to create a group of one, set bootstrap (--bootstrap), with ${identity.node} in peers`;
+    return `it waits for a member to add it; ${advice}`;
+  }
+
+  get #listsOtherPeers(): boolean {
+    return [...this.#options.configuredPeers.keys()].some((id) => id !== this.#options.identity.node);
+  }
+
   get genesisEntry(): GenesisEntry | null {
     return this.#genesisEntry;
   }
@@ -158,6 +172,8 @@ export class OwnCluster {
 
   /** Called once, when the group is attached to its transport. */
   open(): void {
+    if (this.missingOptions !== null && !this.#listsOtherPeers)
+      this.#context.note('warn', `this node does not belong to a cluster yet: ${this.missingOptions}`);
     this.#discoveryBootstrap?.start();
     this.check();
   }

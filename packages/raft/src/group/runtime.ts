@@ -270,7 +270,8 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
     const isThere = (key: MemberKey): boolean => key === this.self || this.bonds.get(key) !== undefined;
     const absence = describeMissingVoters(this.consensus.configuration, isThere);
     const state = absence === null || catchUp === null ? (absence ?? catchUp) : `${absence}; ${catchUp}`;
-    return explainOffline(this.bonds.lastRefusal, this.ownCluster.bootstrapStatus, state);
+    const { bootstrapStatus, missingOptions: why } = this.ownCluster;
+    return explainOffline(this.bonds.lastRefusal, why === null ? bootstrapStatus : { why }, state);
   }
 
   #describeCatchUp(): string | null {

@@ -112,7 +112,7 @@ function describeTrouble(group: GroupComponents, machineFailure: MachineFailureS
     const failed = describeMachineFailure(group, machineFailure, uncounted === null);
     return uncounted === null ? failed : `${uncounted}; and ${failed}`;
   }
-  if (view === null) return `blank: ${ownCluster.bootstrapStatus?.why ?? describeJoinWait(group.options)}`;
+  if (view === null) return `blank: ${ownCluster.bootstrapStatus?.why ?? describeJoinWait(group)}`;
   const { suspension, alarm } = ownCluster.foreignPeers;
   if (suspension !== null) return suspension;
   if (view.isDiskFull) return 'the disk is full';
@@ -131,10 +131,12 @@ function describeTrouble(group: GroupComponents, machineFailure: MachineFailureS
 }
 
 /** Describes what an uninitialized node is waiting for, when the node will not bootstrap a cluster itself. */
-function describeJoinWait({ mayJoin, joinAddresses, cluster }: GroupComponents['options']): string {
+function describeJoinWait({ options, ownCluster: { missingOptions } }: GroupComponents): string {
+  const { mayJoin, joinAddresses, cluster } = options;
   const text = 'does not belong to a cluster yet';
   const places = joinAddresses.join(', ');
   if (mayJoin && places !== '') return `${text}: no member has responded at ${places}`;
+  if (missingOptions !== null) return `${text}: ${missingOptions}`;
   if (cluster === null) return text;
   return `${text}: it waits for a member of cluster ${cluster}; check that one with data is running and reachable, and that the id is current, because a restore changes it`;
 }
