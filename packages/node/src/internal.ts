@@ -55,7 +55,7 @@ export { Recorder } from './metrics/recorder.ts';
 export { isLoopback, splitAddress } from './network/address.ts';
 export { boundAddress, listenOn } from './network/listen.ts';
 export { NodeTls } from './network/node-tls.ts';
-export { isWildcard, whyUnreachable } from './network/reachability.ts';
+export { hostOf, isWildcard, whyUnreachable } from './network/reachability.ts';
 export { ClusterOverview } from './overview/cluster-overview.ts';
 export {
   ARCHIVE_REPORT,
@@ -124,7 +124,7 @@ export type {
   ProcessSettings,
   StartSettings,
 } from './settings/settings.ts';
-export { CONFIG_MODULE, SettingsSource } from './settings/settings-source.ts';
+export { CONFIG_MODULE, INCLUDES_TRANSPORT, SettingsSource } from './settings/settings-source.ts';
 export { showCommand } from './settings/shell-quoting.ts';
 export { decodeText } from './settings/text-encoding.ts';
 export {

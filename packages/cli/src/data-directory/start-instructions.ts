@@ -1,4 +1,4 @@
-import { showCommand, splitAddress } from '@smalti/node/internal';
+import { hostOf, showCommand, splitAddress } from '@smalti/node/internal';
 import type { ConfiguredSettings } from '../settings/new-node-flags.ts';
 
 /** A node whose directory was created, and that has yet to be started. */
@@ -30,7 +30,8 @@ const DEFAULT_PORT = 9_001;
 /** Returns instructions for starting the new cluster: with the flags that its nodes had, or with complete commands. */
 export function startInstructions(node: CreatedNode): string {
   const { id, data, cluster, network, keyFile, listen, address, config, usual = {} } = node;
-  const { port } = splitAddress(listen);
+  const isHostPort = hostOf(listen) !== '';
+  const port = isHostPort ? splitAddress(listen).port : DEFAULT_PORT;
   const base = port - RESP_PORT_OFFSET < FIRST_UNPRIVILEGED_PORT ? DEFAULT_PORT : port;
   const common = ['--cluster', cluster, '--key-file', keyFile];
   if (network !== 'smalti' || usual.network !== undefined) common.push('--network', network);
@@ -47,7 +48,7 @@ export function startInstructions(node: CreatedNode): string {
   const others = ['--join', address === '' ? `HOST:${port}` : address, ...common];
   // This node's file would give another node this node's advertised address, or make it bootstrap.
   if (config !== undefined) others.push('--config', usual.isForOneNode ? 'ITS_CONFIG' : config);
-  others.push('--id', 'ID', '--data', 'DIR', '--listen', 'HOST:PORT');
+  others.push('--id', 'ID', '--data', 'DIR', '--listen', isHostPort ? 'HOST:PORT' : 'ADDRESS');
   if (hasResp) others.push('--resp', 'HOST:PORT');
   others.push('--http', 'HOST:PORT');
 

@@ -44,12 +44,20 @@ export interface Actions {
   recover(settings: RecoverSettings, keys: GroupKeys): Promise<number>;
 }
 
-/** Runs the command that the arguments name, and returns the exit code. Never throws. */
-export async function runProgram(args: readonly string[], actions: Actions, output: Output): Promise<number> {
+/**
+ * Runs the command that the arguments name, and returns the exit code. Never throws.
+ * @param presets are added to the flags of the commands that create or run a node.
+ */
+export async function runProgram(
+  args: readonly string[],
+  actions: Actions,
+  output: Output,
+  presets: Flags = {},
+): Promise<number> {
   let code: number = ExitCode.done;
   const program = build(args, output, {
     node: async (flags) => {
-      const settings = await nodeSettings(await withConfigModule(flags));
+      const settings = await nodeSettings(await withConfigModule({ ...presets, ...flags }));
       code = await actions.node(settings, readKeyFile(settings.keyFile));
     },
     start: async (flags) => {
@@ -68,7 +76,7 @@ export async function runProgram(args: readonly string[], actions: Actions, outp
       code = await actions.doctor(doctorSettings(path, await withNodeConfig(flags, [])));
     },
     backup: async (name, file, flags) => {
-      code = await runBackupCommand(name, file, flags, actions);
+      code = await runBackupCommand(name, file, { ...presets, ...flags }, actions);
     },
   });
   try {

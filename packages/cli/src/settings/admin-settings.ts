@@ -129,7 +129,8 @@ function parseGroupCommand(name: GroupCommand['name'], words: readonly string[],
     }
     case 'add': {
       const [id = '', incarnation = null] = parseNodeName(first ?? '').split('@');
-      const address = second === undefined ? null : checked('ADDRESS', second, checks.ownAddress);
+      const address =
+        second === undefined ? null : checked('ADDRESS', second, checks.ownAddressCheck(checks.dialAddress));
       const preference = readFlag<Preference | null>(flags, 'preference', checks.preference, null);
       return { name, id, incarnation, address, preference };
     }

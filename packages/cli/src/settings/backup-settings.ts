@@ -5,6 +5,7 @@ import {
   checked,
   checks,
   type Flags,
+  INCLUDES_TRANSPORT,
   isWildcard,
   PORTLESS_ID,
   readFlag,
@@ -257,8 +258,10 @@ function parseLocation(flags: Flags): NewNodeLocation {
 
 function parseAddresses(flags: Flags): Pick<NewNodeLocation, 'listen' | 'address'> {
   const advice = 'set the address at which peers will reach the new node, such as 127.0.0.1:9001';
-  const listen = required(flags, 'listen', checks.dialAddress, advice);
-  const address = readFlag(flags, 'advertise', checks.dialAddress, listen);
+  const hasPlugin = flags[INCLUDES_TRANSPORT] || pickNodeConfig(flags).plugins?.transport;
+  const check = hasPlugin ? checks.pluginAddress : checks.dialAddress;
+  const listen = required(flags, 'listen', check, advice);
+  const address = readFlag(flags, 'advertise', check, listen);
   return { listen, address: isWildcard(address) ? '' : address };
 }
 

@@ -114,6 +114,12 @@ function resolvePeers(
   }
   const id = given ?? stored ?? deriveId(own);
   const peers = Object.fromEntries([[id, own], ...others.map((address) => [deriveId(address), address])]);
+  const shadowed = [own, ...others].find((address) => !Object.values(peers).includes(address));
+  if (shadowed !== undefined) {
+    const rule =
+      'gives the same node id as another address: make the addresses differ in a letter or digit of their last 64 characters';
+    throw new UsageError('peers', shadowed, rule);
+  }
   return { id, peers };
 }
 

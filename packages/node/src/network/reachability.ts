@@ -33,7 +33,7 @@ export function isOwnAddress(
 ): boolean {
   const [at, own] = [hostOf(place), hostOf(listen)];
   if (place === listen) return true;
-  if (splitAddress(place).port !== splitAddress(listen).port) return false;
+  if (at === '' || own === '' || splitAddress(place).port !== splitAddress(listen).port) return false;
   if (isWildcardHost(own)) return isWildcardHost(at) || isOfLoopback(at) || hosts.includes(at);
   return isOfLoopback(own) && isOfLoopback(at);
 }
@@ -51,8 +51,8 @@ function isOfLoopback(host: string): boolean {
   return host === 'localhost' || isLoopback(host);
 }
 
-/** Returns the host, or an empty string for an invalid address, such as that of a member that cannot be dialled. */
-function hostOf(address: string): string {
+/** Returns the host, or an empty string for an address that is not `host:port`, such as that of a transport plugin. */
+export function hostOf(address: string): string {
   try {
     return splitAddress(address).host;
   } catch {

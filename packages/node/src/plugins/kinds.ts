@@ -30,7 +30,7 @@ import type { WsTransportOptions } from '@smalti/transport-ws';
 export interface TransportContext
   extends Platform,
     Pick<WsTransportOptions, 'advertise' | 'namedAt' | 'tls' | 'followTls'> {
-  /** The address at which the transport accepts its peers. */
+  /** The address at which the transport accepts its peers. It may have [any syntax](docs/reference/plugins.md#addresses-of-a-transport). */
   readonly listen: string;
 }
 
@@ -54,7 +54,10 @@ export const PLUGIN_KINDS = {
    * `async`. If that method fails, the node logs a warning, and its client ports use the new certificate.
    */
   transport: factoryKind<PluginFactory<TransportContext, Transport> | TransportHub>('transport'),
-  /** The sync strategies that a lagging node tries, in this order, before the built-in `logReplay` and `snapshotSync`. */
+  /**
+   * The sync strategies that a lagging node tries, in this order, before the built-in `autoSync([logReplay(), snapshotSync()])`. The list
+   * cannot remove a built-in strategy: listing one only sets its options.
+   */
   strategies: { contract: 'state-sync', check: checkStrategies },
   /** Finds the other nodes, like the DNS discovery of the `discover` option. Default: none. */
   discovery: { contract: 'discovery', check: checkDiscovery },

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { isUint8Array } from 'node:util/types';
 import { type GroupId, type Preference, toClusterId, toGroupId, toNetworkId, toPeerId } from '@smalti/core';
-import { isSkipReason, MAX_SKIP_REASON_BYTES } from '@smalti/core/internal';
+import { isAddress, isSkipReason, MAX_ADDRESS_BYTES, MAX_SKIP_REASON_BYTES } from '@smalti/core/internal';
 import { normalizeEventFlags } from '@smalti/keyspace';
 import { dnsDiscovery } from '@smalti/platform-node';
 import { isLoopback, splitAddress } from '../network/address.ts';
@@ -255,7 +255,7 @@ function nonZeroPortCheck(check: Check<string>): Check<string> {
 }
 
 /** Accepts an array of addresses, or a comma-separated list. */
-function addressListCheck(check: Check<string>): Check<readonly string[]> {
+export function addressListCheck(check: Check<string>): Check<readonly string[]> {
   return (value) => {
     const places = Array.isArray(value) ? value : typeof value === 'string' ? splitList(value) : [value];
     if (places.length === 0) throw new RangeError('must list at least one HOST:PORT');
@@ -269,16 +269,34 @@ export const redisAddress = addressCheck(REDIS_SCHEMES);
 export const httpAddress = addressCheck(HTTP_SCHEMES);
 /** Accepts the address of a node's peer port. */
 export const dialAddress = nonZeroPortCheck(addressCheck(PEER_SCHEMES));
-export const addresses = addressListCheck(dialAddress);
+
+/**
+ * Accepts an address of a transport plugin, which alone knows its syntax. An address that `dialAddress` accepts is normalized in the same
+ * way, because stored node ids are derived from that form.
+ */
+export const pluginAddress: Check<string> = (value) => {
+  try {
+    return dialAddress(value);
+  } catch (error) {
+    // No transport can dial port 0 of an IP address.
+    if (typeof value !== 'string' || /^(([\d.]+|\[.*]|localhost):)?0$/.test(value)) throw error;
+    if (isAddress(text(value))) return value;
+    throw new RangeError(`must have at most ${MAX_ADDRESS_BYTES} bytes`);
+  }
+};
+
 export const redisAddresses = addressListCheck(nonZeroPortCheck(redisAddress));
 export const httpAddresses = addressListCheck(nonZeroPortCheck(httpAddress));
 
 /** Accepts an address at which peers can dial this node. Wildcard addresses are rejected. */
-export const ownAddress: Check<string> = (value) => {
-  const place = dialAddress(value);
-  if (isWildcard(place)) throw new RangeError('is a wildcard address: give an address that peers can reach');
-  return place;
-};
+export const ownAddressCheck =
+  (address: Check<string>): Check<string> =>
+  (value) => {
+    const place = address(value);
+    if (isWildcard(place))
+      throw new RangeError('is a wildcard address: give an address that peers can reach');
+    return place;
+  };
 
 /** Combines the values of a repeated list flag. */
 export function joinLists(earlier: string, later: string): string {
@@ -292,20 +310,23 @@ export function joinPeers(earlier: string, later: string): string {
 }
 
 /** Accepts `n1=host:port,n2=host:port`, or an object that maps ids to addresses. */
-export const peers: Check<Readonly<Record<string, string>>> = (value) => {
-  const pairs = typeof value === 'string' ? splitPeers(value) : peerEntries(value);
-  if (pairs.length === 0) throw new RangeError('must list at least one node, as in n1=127.0.0.1:9001');
-  const places = new Map<string, string>();
-  for (const [id, place] of pairs) {
-    const name = withErrorPrefix(() => checkPeerName(id), `the id ${JSON.stringify(id)}`);
-    if (places.has(name)) throw new RangeError(`lists ${name} twice`);
-    const where = listItem(place, () => withErrorPrefix(() => dialAddress(place), `the address of ${name}`));
-    const other = [...places].find(([, taken]) => taken === where);
-    if (other !== undefined) throw new RangeError(`gives ${other[0]} and ${name} the same address, ${where}`);
-    places.set(name, where);
-  }
-  return Object.fromEntries(places);
-};
+export const peersCheck =
+  (address: Check<string>): Check<Readonly<Record<string, string>>> =>
+  (value) => {
+    const pairs = typeof value === 'string' ? splitPeers(value) : peerEntries(value);
+    if (pairs.length === 0) throw new RangeError('must list at least one node, as in n1=127.0.0.1:9001');
+    const places = new Map<string, string>();
+    for (const [id, place] of pairs) {
+      const name = withErrorPrefix(() => checkPeerName(id), `the id ${JSON.stringify(id)}`);
+      if (places.has(name)) throw new RangeError(`lists ${name} twice`);
+      const where = listItem(place, () => withErrorPrefix(() => address(place), `the address of ${name}`));
+      const other = [...places].find(([, taken]) => taken === where);
+      if (other !== undefined)
+        throw new RangeError(`gives ${other[0]} and ${name} the same address, ${where}`);
+      places.set(name, where);
+    }
+    return Object.fromEntries(places);
+  };
 
 /** Accepts an integer within the bounds, as a string or a number. */
 export function wholeNumber(min: number, max: number): Check<number> {

@@ -11,6 +11,8 @@ import { checkMachineSetting } from './machine-setting.ts';
 /** The kind of value that a setting takes. */
 export interface ValueType<T = unknown> {
   readonly check: checks.Check<T>;
+  /** Replaces `check` on a node with a transport plugin. */
+  readonly pluginCheck?: checks.Check<T>;
   /**
    * The TypeScript type of the option. `check` may accept more values, but a released type is never widened, because programs also read
    * values of the option types.
@@ -59,13 +61,22 @@ const valueType = <T>(check: checks.Check<T>, placeholder: string, ts = 'string'
   ts,
 });
 const addressType = (check: checks.Check<string>) => valueType(check, 'host:port');
+const peerAddressType = <T>(
+  checkOf: (address: checks.Check<string>) => checks.Check<T>,
+  placeholder: string,
+  ts?: string,
+) => ({
+  ...valueType(checkOf(checks.dialAddress), placeholder, ts),
+  pluginCheck: checkOf(checks.pluginAddress),
+});
+const dialAddressType = peerAddressType((address) => address, 'host:port');
 const durationType = (maxMs: number) => valueType(checks.duration(1, maxMs), 'ms', 'number | string');
 const sizeCheck = (min: number) => checks.size(min, 2 ** 40);
 const countCheck = (max: number) => checks.wholeNumber(1, max);
 const booleanType = { check: checks.flag, ts: 'boolean' };
 const fileType = valueType(checks.path, 'file');
 const addressListType = {
-  ...valueType(checks.addresses, 'list', 'readonly string[]'),
+  ...peerAddressType(checks.addressListCheck, 'list', 'readonly string[]'),
   combine: checks.joinLists,
 };
 
@@ -158,7 +169,7 @@ export const SETTINGS = {
     flag: 'listen',
     option: 'listen',
     required: true,
-    type: addressType(checks.dialAddress),
+    type: dialAddressType,
     help: 'The address on which this node accepts connections from its peers.',
     optionHelp:
       'The address on which this process accepts connections from its peers. It requires `data` and `key`. Omit it for a group of one without a port.',
@@ -166,14 +177,14 @@ export const SETTINGS = {
   advertise: {
     flag: 'advertise',
     option: 'advertise',
-    type: addressType(checks.dialAddress),
-    optionType: addressType(checks.ownAddress),
+    type: dialAddressType,
+    optionType: peerAddressType(checks.ownAddressCheck, 'host:port'),
     default: null,
     help: 'The address that peers dial, if it differs from the listen address, as with the published port of a container.',
   },
   peers: {
     flag: 'peers',
-    type: { ...valueType(checks.peers, 'list'), combine: checks.joinPeers },
+    type: { ...peerAddressType(checks.peersCheck, 'list'), combine: checks.joinPeers },
     default: {},
     help: 'All members of a new group, such as n1=127.0.0.1:9001,n2=127.0.0.1:9002.',
   },

@@ -18,6 +18,8 @@ import { UsageError } from './usage-error.ts';
 
 /** The key under which the CLI adds the default export of a config module to the flags. */
 export const CONFIG_MODULE = 'config module';
+/** The CLI sets this key of the flags to true if its program includes a transport plugin. */
+export const INCLUDES_TRANSPORT = 'includes transport';
 
 /** A value as it was given. */
 interface RawValue {
@@ -30,11 +32,17 @@ interface RawValue {
 export class SettingsSource implements SettingsOrigin {
   readonly origin: 'flags' | 'options';
   readonly #findRawValue: (setting: Setting) => RawValue | undefined;
+  readonly #includesTransport: boolean;
   /** Each setting is checked once, because a check can create a plugin. */
   readonly #values = new Map<SettingKey, unknown>();
 
-  private constructor(origin: 'flags' | 'options', find: (setting: Setting) => RawValue | undefined) {
+  private constructor(
+    origin: 'flags' | 'options',
+    find: (setting: Setting) => RawValue | undefined,
+    flags: Flags = {},
+  ) {
     this.origin = origin;
+    this.#includesTransport = flags[INCLUDES_TRANSPORT] === true;
     this.#findRawValue = find;
   }
 
@@ -42,10 +50,10 @@ export class SettingsSource implements SettingsOrigin {
   static fromCommand(flags: Flags, environment: Environment): SettingsSource {
     const find = (setting: Setting) => findInFlags(flags, setting) ?? findInEnvironment(environment, setting);
     const named = find(SETTINGS.config);
-    if (named === undefined) return new SettingsSource('flags', find);
+    if (named === undefined) return new SettingsSource('flags', find, flags);
     const file = checked(named.where(), named.value, SETTINGS.config.type.check);
     const inFile = configFileLookup(file, (flags[CONFIG_MODULE] as Flags | undefined) ?? readConfig(file));
-    return new SettingsSource('flags', (setting) => find(setting) ?? inFile(setting));
+    return new SettingsSource('flags', (setting) => find(setting) ?? inFile(setting), flags);
   }
 
   /**
@@ -104,8 +112,21 @@ export class SettingsSource implements SettingsOrigin {
     return new UsageError(this.where(key), value, rule);
   }
 
-  #parse({ value, where }: RawValue, { check, fields }: ValueType, { secret }: Setting): unknown {
-    const parsed = checked(where(), value, check, secret);
+  get #hasTransportPlugin(): boolean {
+    return this.#includesTransport || this.get('plugins')?.transport !== undefined;
+  }
+
+  #parse(
+    { value, where }: RawValue,
+    { check, pluginCheck, fields }: ValueType,
+    { secret }: Setting,
+  ): unknown {
+    const parsed = checked(
+      where(),
+      value,
+      pluginCheck && this.#hasTransportPlugin ? pluginCheck : check,
+      secret,
+    );
     if (fields === undefined || parsed === null) return parsed;
     if (this.origin === 'options') checkOptions(where(), parsed as object, nameSet(Object.keys(fields)));
     const entries = Object.entries(parsed as object).flatMap(([field, each]: [string, unknown]) => {

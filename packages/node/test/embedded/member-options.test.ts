@@ -161,3 +161,34 @@ it('the type of paging accepts strings, and can be passed on to a group, as in 0
   expectTypeOf<Paging>().toExtend<PagingOptions>();
   expectTypeOf<{ cacheBytes: string; overlayBytes: null }>().toExtend<Paging>();
 });
+
+describe('with a transport plugin', () => {
+  const options = { ...common, plugins: { transport: () => expect.unreachable() } };
+
+  it('passes on addresses of any syntax', () => {
+    const [listen, advertise, other] = ['worker:0', 'unix:///run/n1.sock', 'worker-2'];
+    expect(memberSettings({ ...options, listen, advertise, peers: [other] })).toMatchObject({
+      listen,
+      peers: { 'unix-run-n1.sock': advertise, 'worker-2': other },
+    });
+    expect(memberSettings({ ...options, join: [other] }).join).toEqual([other]);
+    expect(() => memberSettings({ ...common, join: [other] })).toThrow('HOST:PORT');
+  });
+
+  it('still normalizes the addresses of the built-in transport', () => {
+    expect(memberSettings({ ...options, listen: 'tcp://a:9001' })).toMatchObject({
+      id: 'a-9001',
+      listen: 'a:9001',
+    });
+  });
+
+  it.each([
+    [{ listen: '' }, 'non-empty'],
+    [{ listen: 'x'.repeat(257) }, 'at most 256 bytes'],
+    [{ listen: '127.0.0.1:0' }, 'port from 1'],
+    [{ advertise: '0.0.0.0:9001' }, 'wildcard'],
+    [{ listen: 'a/b', peers: ['a:b'] }, 'same node id'],
+  ])('refuses an unusable address (%#)', (given, rule) => {
+    expect(() => memberSettings({ ...options, ...given })).toThrow(rule);
+  });
+});

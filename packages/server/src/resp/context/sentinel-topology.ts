@@ -1,6 +1,7 @@
 import type { PeerId } from '@smalti/core';
 import {
   type ClusterView,
+  hostOf,
   isLoopback,
   isWildcard,
   type KvService,
@@ -138,7 +139,7 @@ function reachableAddress(
   localHost: string,
 ): Pick<SentinelNode, 'host' | 'port'> | null {
   const { host, port } = splitAddress(resp);
-  const peerHost = peerAddress.slice(0, peerAddress.lastIndexOf(':')).replace(/^.*\/\/|[[\]]/g, '');
+  const peerHost = hostOf(peerAddress.replace(/^.*\/\/([^/]*).*/, '$1'));
   const isHere = peerHost === '' || peerHost === 'localhost' || isLoopback(peerHost);
   if (isWildcard(resp)) return { host: isHere ? localHost : peerHost, port };
   return isLoopback(host) && !isLoopback(localHost) ? null : { host, port };
