@@ -5,6 +5,7 @@ import {
   type LogChange,
   type LogMedium,
   outlineOf,
+  storageErrorOf,
   storeOver,
 } from '../src/building-blocks/storage/index.ts';
 import {
@@ -233,5 +234,17 @@ describe('a medium that breaks its contract', () => {
     await promisify<void>((done) => log.write({ entries: commands(1, 3) }, done));
     await expect(promisify((done) => log.read(1 as Index, 3 as Index, 1_000, done))).rejects.toThrow(text);
     await promisify<void>((done) => store.close(done));
+  });
+});
+
+it.each([
+  Object.assign(new Error('cannot write'), { code: 'ENOSPC' }),
+  Object.assign(new Error('cannot write'), { code: 'EDQUOT' }),
+  new Error('commit failed', { cause: new Error('No space left on device') }),
+  new Error('MDB_MAP_FULL'),
+])('stops on a full disk that may have left half a write, and names DiskError (%#)', (error) => {
+  expect(storageErrorOf(error, 'the medium', 'commit')).toMatchObject({
+    code: 'STORAGE_FAILED',
+    message: expect.stringMatching(/free some space.*DiskError/),
   });
 });

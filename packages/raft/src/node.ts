@@ -49,6 +49,7 @@ import { SpaceReclaimer } from './group/space-reclaimer.ts';
 import { checkVersions } from './machine/active-version.ts';
 import { autopilot } from './members/policy.ts';
 import { checkVoterCount } from './members/voter-count.ts';
+import { checkOpenedLog } from './plugins/opened-log.ts';
 import { RollbackDetector } from './rollback/rollback-detector.ts';
 
 /** The default interval between two generations while the data directory is being written, in milliseconds. */
@@ -231,6 +232,7 @@ export class Node implements SmaltiNode {
     const log = await awaitCallback<GroupLog>((done) => store.openGroup(slot, done));
     let restored: Restored;
     try {
+      checkOpenedLog(log, store);
       // An earlier start may have created this empty log, and then stopped because of another log in the store. So check the other logs
       // again.
       if (!isNew && log.last.index === 0) await this.#storedClusters.scan((id) => this.#groups.has(id));

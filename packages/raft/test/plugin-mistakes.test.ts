@@ -510,3 +510,55 @@ describe('a sync strategy', () => {
     );
   });
 });
+
+describe('a log that contradicts itself after a restart', () => {
+  it.each<[string, Mistake, string]>([
+    ['hardState', (state) => ({ ...state, commit: 99 }), 'storage-memory is corrupt: .* commit index is 99'],
+    ['last', () => ({ index: 0, term: 0 }), 'storage-memory is corrupt'],
+    ['base', () => ({ index: 99, term: 2 }), 'its base is 99'],
+    ['terms', () => [], 'its list of terms'],
+    ['configurations', ([first]) => [first, { ...first, index: 99 }], 'a configuration at 99'],
+    [
+      'configurations',
+      ([first]) => [first, { ...first, index: 2, frame: first.frame.slice(0, -9) }],
+      'corrupt',
+    ],
+    ['read', withCallbackArguments(() => [null, []]), 'missing from the store'],
+  ])('stops only the node (%s)', async (member, mistake, text) => {
+    const mistakes: Mistakes = {};
+    const { sim, open } = world(mistakes);
+    const { node, join } = open();
+    const group = await sim.complete(join());
+    await sim.complete(group.execute('a word'));
+    await sim.complete(group.close());
+    mistakes[`log.${member}`] = mistake;
+    const error = await sim.complete(
+      join().then(
+        () => node.failed,
+        (thrown) => thrown,
+      ),
+    );
+    expect(error).toMatchObject({ code: 'STORAGE_CORRUPT', message: expect.stringMatching(text) });
+  });
+});
+
+it.each(['log.write', 'snapshots.put'])(
+  'explains how to resume after a plain ENOSPC from %s',
+  async (member) => {
+    const full = Object.assign(new Error('cannot write'), { code: 'ENOSPC' });
+    expect(await firstError({ [member]: withCallbackArguments(() => [full]) })).toMatch(
+      /disk is full.*undo.*STORAGE_FULL/,
+    );
+  },
+);
+
+it.each([{ n1: 'n1:1' }, {}])(
+  'names the missing bootstrap option of a node with the peers %j',
+  async (peers) => {
+    const { sim, open, logged } = world();
+    const group = await sim.complete(open({ bootstrap: false, peers }).join());
+    const error = await sim.complete(group.execute('a word', { timeoutMs: 100 }).catch((thrown) => thrown));
+    for (const text of [group.status().trouble, error.message, logged[0]])
+      expect(text).toContain('set bootstrap');
+  },
+);

@@ -19,6 +19,7 @@ import {
   serviceOf,
   versionsOf,
 } from '@smalti/core/internal';
+import { storageErrorOf } from '@smalti/core/storage';
 import type { GroupMessage } from '@smalti/wire';
 import type { GroupLimits } from '../api/defaults.ts';
 import {
@@ -450,7 +451,14 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
     const { bonds, nodeState, options } = this;
     const restored = this.#restoredState;
     this.#restoredState = { type: 'log' };
-    const replica = new Replica(this, genesisEntry, restored, lastStamp);
+    let replica: Replica;
+    try {
+      replica = new Replica(this, genesisEntry, restored, lastStamp);
+    } catch (error) {
+      // This runs in a store's callback, where a throw over invalid stored data would end the process.
+      this.fail(storageErrorOf(error, 'the stored log'));
+      return;
+    }
     this.replica = replica;
     try {
       this.sync = new SyncHost(options.sync, createSyncPort(this, replica), { namedBy: options.namedBy });

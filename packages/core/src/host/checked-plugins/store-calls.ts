@@ -1,3 +1,4 @@
+import { isOutOfSpace } from '../../building-blocks/storage/medium/medium-errors.ts';
 import { describeType, isThenable } from '../../building-blocks/validation/returned-values.ts';
 import { PluginMismatch } from '../../contracts/descriptor.ts';
 import type { StoreCallback } from '../../contracts/storage/log-store.ts';
@@ -178,7 +179,11 @@ export function watchFaults(
 function reportedError(method: string, cause: unknown): SmaltiError {
   if (cause instanceof SmaltiError) return cause;
   const code = storageCodeOf(cause) ?? 'STORAGE_FAILED';
-  const text = `${method} reported an error: ${messageOf(cause)}`;
+  const advice =
+    code === 'STORAGE_FAILED' && isOutOfSpace(cause)
+      ? '. The disk is full: free some space, then start the node again. To resume without a restart, the store must undo the failed write and report STORAGE_FULL, which storageErrorOf makes from a DiskError'
+      : '';
+  const text = `${method} reported an error: ${messageOf(cause)}${advice}`;
   return new SmaltiError(code, text, { cause, retryable: code === 'STORAGE_FULL', details: { method } });
 }
 

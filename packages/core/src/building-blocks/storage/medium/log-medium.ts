@@ -62,7 +62,8 @@ export interface KeptLogs {
  *
  * Errors:
  * - A `DiskError` with code `full` rejects the changes. None of them may be stored, and the store keeps running.
- * - Any other error is fatal. A `SmaltiError` is passed on unchanged. An `InvariantError` or `DecodeError` is reported as corruption.
+ * - Any other error is fatal, even a plain `ENOSPC`, which may have left half a write behind. A `SmaltiError` is passed on unchanged.
+ *   An `InvariantError` or `DecodeError` is reported as corruption.
  */
 export interface LogMedium {
   /** The medium's location, as shown in messages, e.g. a file path. */

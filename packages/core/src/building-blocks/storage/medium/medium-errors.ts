@@ -1,6 +1,6 @@
 import { DecodeError } from '../../../codec/byte-reader.ts';
 import { InvariantError } from '../../../errors/invariant.ts';
-import { SmaltiError } from '../../../errors/smalti-error.ts';
+import { messageOf, SmaltiError } from '../../../errors/smalti-error.ts';
 import { DiskError } from '../../../ports/disk.ts';
 import type { LogMedium } from './log-medium.ts';
 
@@ -28,8 +28,23 @@ export function storageErrorOf(error: unknown, location: string, method?: string
       'a backup';
     return new SmaltiError('STORAGE_CORRUPT', text, facts);
   }
-  const text = `${location}: ${method === undefined ? '' : `${method} failed: `}${message}. The state of the storage is unknown, so this node must stop. Check the device, then start the node again`;
+  const advice = isOutOfSpace(error)
+    ? "The disk is full: free some space, then start the node again. To resume without a restart, the store must undo the failed write and throw a DiskError with the code 'full'"
+    : 'Check the device, then start the node again';
+  const text = `${location}: ${method === undefined ? '' : `${method} failed: `}${message}. The state of the storage is unknown, so this node must stop. ${advice}`;
   return new SmaltiError('STORAGE_FAILED', text, { ...facts, outcome: 'unknown' });
+}
+
+/**
+ * Returns true if the error of a file system or a database means a full disk. Such an error is still fatal: the store may have left half
+ * a record, and its next start would discard all acknowledged writes behind that record.
+ */
+export function isOutOfSpace(error: unknown): boolean {
+  const { code, cause } = Object(error);
+  const texts = [code, error, cause].map(messageOf);
+  return texts.some((text) =>
+    /^full$|ENOSPC|EDQUOT|_FULL\b|no space left|disk is full|quota exceeded/i.test(text),
+  );
 }
 
 /** Closes a medium. Everything acknowledged is already durable, so an error can be ignored. */
