@@ -25,6 +25,9 @@ export function createContext<Own extends { readonly snapshots: SnapshotView | n
     get committed() {
       return port.committed();
     },
+    get applied() {
+      return port.applied();
+    },
     localId: port.localId,
     groupId: port.groupId,
     networkId: port.networkId,
@@ -37,7 +40,7 @@ export function createContext<Own extends { readonly snapshots: SnapshotView | n
     logger: warnings.limit(codecs.name, logger.with({ strategy: codecs.name })),
     timing: port.timing,
     maxMessageBytes: port.maxMessageBytes,
-    leader: () => port.leader(),
+    leader: () => (port.leader() === port.localId && !port.leads() ? null : port.leader()),
     sendTo: forwardingTo(codecs.encoders, (peer: PeerId, message: unknown) =>
       peers.send(codecs, peer, message, instance.role),
     ),

@@ -1,4 +1,5 @@
 import {
+  type Anchor,
   type AnyStateMachine,
   type Cursor,
   EntryKind,
@@ -12,8 +13,9 @@ import {
 } from '@smalti/core';
 import { CheckedSnapshot } from '@smalti/core/internal';
 import type { AnyStateSync } from '../api/sync.ts';
+import { MAX_PENDING_PROMISES } from './bounds.ts';
 import { createContext } from './contexts.ts';
-import { errorMessage } from './errors.ts';
+import { errorMessage, refusedError } from './errors.ts';
 import type { HostContext } from './host-context.ts';
 import type { SyncEnvelope } from './port.ts';
 import { createProviderView } from './snapshot-view.ts';
@@ -45,6 +47,7 @@ export class HostedProvider {
   readonly #provider: SyncProvider<never, unknown>;
   /** The optional methods that the provider has. They are looked up once, because a getter would run strategy code. */
   readonly #implementedMethods: ReadonlySet<OptionalMethod>;
+  #pendingCheckpoints = 0;
   #undeliveredCommit: Cursor | null = null;
   /** The snapshot of each marker that waits for delivery. */
   readonly #queuedSnapshots: (CheckedSnapshot | null)[] = [];
@@ -84,6 +87,12 @@ export class HostedProvider {
       isLeader: () => port.leads(),
       pauseMs: () => port.platform.scheduler.pacer?.waitMs() ?? 0,
       logBytesAfter: (index: Index) => port.logBytesAfter?.(index) ?? null,
+      requestCheckpoint: (signal?: AbortSignal) => {
+        const request = this.#requestCheckpoint(signal);
+        // A provider may ignore the result, and a rejection must not end the process then.
+        silenceIfPromise(request);
+        return request;
+      },
       feedCommand: (entry: { readonly command: unknown } | { readonly bytes: Uint8Array }) => {
         if (!port.leads()) return false;
         if ('bytes' in entry) {
@@ -93,6 +102,23 @@ export class HostedProvider {
         return true;
       },
     });
+  }
+
+  async #requestCheckpoint(signal: AbortSignal | undefined): Promise<Anchor> {
+    const { requestCheckpoint } = this.#host.port;
+    const { name } = this.#codecs;
+    if (requestCheckpoint === null)
+      throw refusedError(name, 'this node keeps no checkpoints: pass the checkpoints option to join');
+    if (this.#pendingCheckpoints >= MAX_PENDING_PROMISES)
+      throw refusedError(name, `${MAX_PENDING_PROMISES} requests for a checkpoint are already pending`);
+    this.#pendingCheckpoints += 1;
+    try {
+      // During `createProvider` the state is not restored yet, and during `marker` an entry is being applied.
+      await Promise.resolve();
+      return await requestCheckpoint(signal);
+    } finally {
+      this.#pendingCheckpoints -= 1;
+    }
   }
 
   get offer(): StrategyCodecs['offer'] {

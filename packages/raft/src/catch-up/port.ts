@@ -90,13 +90,15 @@ export interface SyncOffer {
  * The sync host's interface to its group. The host calls `fail` if the snapshot store fails fatally, regardless of how the strategy
  * reacts: no session can work without the store, and only a restart may repair it.
  */
-export interface SyncPort extends Pick<GroupContext, 'platform' | 'wake' | 'fail'> {
+export interface SyncPort extends Pick<GroupContext, 'platform' | 'applied' | 'wake' | 'fail'> {
   readonly machine: AnyStateMachine;
   /** Returns the active state machine version at the applied index. */
   machineVersion(): number;
   readonly log: LogView;
   /** The group's checkpoints on this node, or null if it keeps none. */
   readonly snapshots: SnapshotStore | null;
+  /** Resolves with an agreed checkpoint of the applied state. It is null if this node keeps no checkpoints. */
+  readonly requestCheckpoint: ((signal?: AbortSignal) => Promise<Anchor>) | null;
   /** False if the log is durable, but a checkpoint that replaced it might not survive a restart. */
   readonly compactsLog: boolean;
   /** Returns the approximate size of the applied entries after `index`, or null if it is unknown. */

@@ -129,6 +129,11 @@ export class SyncHost {
     this.#requestAllPolls();
   }
 
+  /** Called when this node's role or its leader has changed. */
+  onRoleChanged(): void {
+    if (!this.#closed) this.#requestAllPolls();
+  }
+
   /** Called while a slow message arrives on a peer's bulk lane. */
   onBytesArriving(peer: PeerId): void {
     if (!this.#closed) this.#catchUp.onBytesArriving(peer);

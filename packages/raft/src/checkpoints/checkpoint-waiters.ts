@@ -24,8 +24,12 @@ export class CheckpointWaiters {
     return Math.max(...[...this.#waiting].map((take) => take.wantedIndex)) as Index;
   }
 
-  /** Resolves with the first checkpoint at or after `wanted`. */
-  waitForCheckpoint(wanted: Index, signal: AbortSignal | undefined): Promise<Anchor> {
+  /** Resolves with the first checkpoint at or after `wanted`, which passes through `deliver`. */
+  waitForCheckpoint(
+    wanted: Index,
+    signal: AbortSignal | undefined,
+    deliver: (anchor: Anchor) => Anchor,
+  ): Promise<Anchor> {
     return new Promise((resolve, reject) => {
       if (signal?.aborted) return reject(callAbortedError('none'));
       const take: Waiter = {
@@ -33,7 +37,7 @@ export class CheckpointWaiters {
         settle: (error, anchor) => {
           this.#waiting.delete(take);
           unsubscribe();
-          if (anchor !== null) resolve(this.noteTaken(anchor));
+          if (anchor !== null) resolve(deliver(anchor));
           else reject(error);
         },
       };

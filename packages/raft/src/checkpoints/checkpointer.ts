@@ -493,17 +493,21 @@ export class Checkpointer {
 
   // Public API
 
-  /** Requests a checkpoint. Concurrent requests share one. */
+  /** Requests a checkpoint for a user. The status reports it as `requested`, so that an archive uploads it at once. */
   take(signal?: AbortSignal): Promise<Anchor> {
+    return this.request(signal, (anchor) => this.#waiters.noteTaken(anchor));
+  }
+
+  /** Requests a checkpoint. Concurrent requests share one. @param deliver is called as soon as the checkpoint exists. */
+  request(signal?: AbortSignal, deliver = (anchor: Anchor) => anchor): Promise<Anchor> {
     const { newest } = this.#keptCheckpoints;
     const { markerIndex } = this.#checkpointsInLog;
     const lastChangeIndex = Math.max(this.#checkpointsInLog.lastChangeIndex, this.#rewriteFromIndex);
-    if (newest !== null && newest.at.index >= lastChangeIndex)
-      return Promise.resolve(this.#waiters.noteTaken(newest));
+    if (newest !== null && newest.at.index >= lastChangeIndex) return Promise.resolve(deliver(newest));
     // If the last checkpoint marker entry will yield no checkpoint on this node, a new marker is needed even though nothing has changed.
     const wanted =
       markerIndex < lastChangeIndex || this.#isCheckpointExpected() ? lastChangeIndex : markerIndex + 1;
-    const taken = this.#waiters.waitForCheckpoint(wanted as Index, signal);
+    const taken = this.#waiters.waitForCheckpoint(wanted as Index, signal, deliver);
     this.#deps.context.wake();
     return taken;
   }

@@ -344,6 +344,7 @@ export class Replica implements ReplicaComponents {
     group.nodeState.setRole(role, term);
     if (role !== 'leader') group.backlog.reset();
     if (group.nodeState.setLeader(leader, term)) group.leaderLost();
+    group.sync?.onRoleChanged();
     group.platform.scheduler.endOfTurn(() => {
       if (!group.health.isEnded) group.membership.onRoleChanged(term);
     });

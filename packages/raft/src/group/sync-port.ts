@@ -1,6 +1,7 @@
 import { EntryKind, type GroupLog, type Index, type LogView } from '@smalti/core';
 import { membersOf } from '@smalti/core/internal';
 import { unsupportedByService } from '../api/errors.ts';
+import { checkSignal } from '../api/wait-for.ts';
 import { DrivenSession } from '../catch-up/engine-session.ts';
 import type { SyncPort } from '../catch-up/port.ts';
 import { guardedMachine } from '../machine/guarded-machine.ts';
@@ -14,6 +15,7 @@ export function createSyncPort(group: GroupComponents, replica: ReplicaComponent
   const { driver, installer, applier, genesisEntry } = replica;
   const { options, bonds, wire, nodeState, commands, health } = group;
   const { machine, log, network, identity, timing, transport, checkpoints } = options;
+  const checkpointer = replica.checkpoints;
   return {
     platform: group.platform,
     wake: () => group.wake(),
@@ -22,8 +24,15 @@ export function createSyncPort(group: GroupComponents, replica: ReplicaComponent
     machineVersion: () => applier.version.current,
     log: createLogView(log),
     snapshots: checkpoints?.store ?? null,
+    requestCheckpoint:
+      checkpointer &&
+      ((signal) => {
+        checkSignal(signal);
+        const refusal = health.refusal('none');
+        return refusal === null ? checkpointer.request(signal) : Promise.reject(refusal);
+      }),
     compactsLog: checkpoints?.compactsLog ?? false,
-    logBytesAfter: (index) => replica.checkpoints?.logBytesAfter(index) ?? null,
+    logBytesAfter: (index) => checkpointer?.logBytesAfter(index) ?? null,
     diverged: () => health.quarantineReason?.damage === null,
     framer: genesisEntry.framer,
     localId: identity.node,
@@ -40,6 +49,7 @@ export function createSyncPort(group: GroupComponents, replica: ReplicaComponent
         : null;
     },
     committed: () => nodeState.position('committed'),
+    applied: () => applier.at,
     leader: () => nodeState.leader ?? nodeState.lastLeader,
     leads: () => group.consensus.leads,
     bonds: () => bonds.byId,

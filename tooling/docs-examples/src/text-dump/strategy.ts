@@ -124,14 +124,14 @@ async function ask(cx: SessionContext, peer: PeerId, request: Request): Promise<
   throw new Error('timed out');
 }
 
-async function installCheckpoint(cx: SessionContext, peer: PeerId): Promise<void> {
+export async function installCheckpoint(cx: SessionContext, peer: PeerId): Promise<void> {
   const { anchor } = cx;
   if (anchor === null) throw new Error('no leader has announced a checkpoint');
   let page = 0;
   await installDump(cx, anchor, () => ask(cx, peer, { kind: 'page', index: anchor.at.index, page: page++ }));
 }
 
-async function appendEntries(cx: SessionContext, peer: PeerId): Promise<void> {
+export async function appendEntries(cx: SessionContext, peer: PeerId): Promise<void> {
   const index = cx.verified.index + 1;
   const entries = cx.verify(await ask(cx, peer, { kind: 'entries', index, upTo: cx.ceiling }));
   if (entries[0]?.index !== index) throw new Error(`its entries do not start at ${index}`);
@@ -139,7 +139,8 @@ async function appendEntries(cx: SessionContext, peer: PeerId): Promise<void> {
   cx.setCommitted(cx.verified);
 }
 
-async function catchUp(cx: SessionContext) {
+/** Repeats `step` until this node has caught up. If a step fails, the next one gets another peer. */
+export async function catchUp(cx: SessionContext, step: (peer: PeerId) => Promise<void>) {
   const failures = new Map<PeerId, string>();
   const peers = () => cx.bonds.map(({ id }) => id).filter((id) => !failures.has(id));
   while (cx.mustInstall || cx.verified.index < cx.position.index) {
@@ -150,7 +151,7 @@ async function catchUp(cx: SessionContext) {
       throw new SmaltiError('CANNOT_SYNC', `no peer could help: ${[...failures.values()].join('; ')}`);
     }
     try {
-      await (cx.mustInstall ? installCheckpoint(cx, peer) : appendEntries(cx, peer));
+      await step(peer);
     } catch (error) {
       failures.set(peer, `${peer}: ${(error as Error).message}`);
     }
@@ -167,5 +168,9 @@ export const textDump = (): StateSync<AnyStateMachine, Message> => ({
   installs: true,
   messages: () => codec,
   createProvider,
-  createSession: () => asyncSession(catchUp, { maxQueued: 16 }),
+  createSession: () =>
+    asyncSession(
+      (cx) => catchUp(cx, (peer) => (cx.mustInstall ? installCheckpoint(cx, peer) : appendEntries(cx, peer))),
+      { maxQueued: 16 },
+    ),
 });

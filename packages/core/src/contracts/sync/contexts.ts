@@ -41,7 +41,8 @@ export interface SyncTiming {
  */
 export interface SyncContext<Machine extends AnyStateMachine, Message> {
   /**
-   * The state machine, for queries and snapshots. A strategy must not call `apply`.
+   * The state machine, for queries and snapshots. It is a read-only proxy: the contract's
+   * [mutating methods](docs/reference/state-sync.md#the-read-only-machine), such as `apply` and `installSnapshot`, throw `SYNC_REFUSED`.
    *
    * With paging, this and its snapshots are proxies. A snapshot that is itself an argument of one of their methods arrives as the original.
    * Their methods and properties throw a retryable `OFFLINE` from a failed read until the repair. With `needsPaging` they also do so
@@ -53,6 +54,8 @@ export interface SyncContext<Machine extends AnyStateMachine, Message> {
   readonly log: LogView;
   /** The position of the newest entry that this node holds and knows to be committed. */
   readonly committed: Cursor;
+  /** The position whose state `machine` holds now. It can be far behind `committed`, for example after a restart. */
+  readonly applied?: Cursor;
   /** The checkpoints on this node, or null if this node keeps none. */
   readonly snapshots: SnapshotView | null;
   /** This node's id. */
@@ -79,7 +82,7 @@ export interface SyncContext<Machine extends AnyStateMachine, Message> {
   readonly timing: SyncTiming;
   /** The maximum encoded size of a message for `sendTo`, in bytes. */
   readonly maxMessageBytes: number;
-  /** The last known leader, or null. */
+  /** Returns the last known leader, or null. A provider gets this node's id only while this node leads. */
   leader(): PeerId | null;
   /**
    * Sends a message on the bulk lane. Returns false, and sends nothing, if there is no bond (peer connection), the peer has not yet
@@ -119,8 +122,19 @@ export interface SyncProviderContext<Machine extends AnyStateMachine, Message>
   /**
    * Proposes a command, or an entry with the strategy's own bytes. This is best effort: the entry may never commit. Returns false, and does
    * nothing, if this node is not the leader.
+   *
+   * @throws SmaltiError for a `command` of a service, whose handlers run before their writes are logged. Feed `bytes` instead.
    */
   feedCommand(entry: { readonly command: unknown } | { readonly bytes: Uint8Array }): boolean;
+  /**
+   * Requests a checkpoint of at least the state that this node has applied, in any role. The promise resolves once a majority has agreed
+   * on the checkpoint and `snapshots` holds it. The leader announces it to sessions as their `anchor`. Concurrent requests share one
+   * checkpoint, and an unchanged state needs no new one.
+   *
+   * Call this method within `start`. Without a quorum, it waits until `signal` aborts or the group closes. It rejects as a group's
+   * `checkpoints.take` does, or with `SYNC_REFUSED` if this node keeps no checkpoints or 64 requests are pending.
+   */
+  requestCheckpoint?(signal?: AbortSignal): Promise<Anchor>;
 }
 
 /** The progress of a sync session. */
@@ -161,7 +175,10 @@ export interface SyncSessionContext<Machine extends AnyStateMachine, Message>
    * then finish only by installing a checkpoint.
    */
   readonly mustInstall: boolean;
-  /** Returns the last known leader. During a sync session a leader is always known, though that node may have failed since. */
+  /**
+   * Returns the last known leader, which may have failed since. A node that has stepped down to repair its state gets its own id until
+   * it learns of a successor, so choose peers from `bonds`.
+   */
   leader(): PeerId;
   /**
    * Returns when bytes last arrived of a message from `peer` that is slow to arrive, or minus infinity. The message is a response, or holds

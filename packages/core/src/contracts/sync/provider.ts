@@ -22,9 +22,8 @@ export type ProviderPoll = 'pending' | 'again';
 export interface SyncProvider<Machine extends AnyStateMachine, Message> {
   /**
    * Does pending work. The runtime calls it before any other method. It calls it again after any other method or context callback, when
-   * `context.wakeAfter` expires, and when peer connections or send capacity change. Each event loop turn allows a fixed number of `again`
-   * results and a fixed
-   * amount of time.
+   * `context.wakeAfter` expires, and when the leader, peer connections or send capacity change. An idle provider is not polled, so
+   * periodic work needs `wakeAfter`. Each event loop turn allows a fixed number of `again` results and a fixed amount of time.
    */
   poll?(context: SyncProviderContext<Machine, Message>): ProviderPoll;
 
@@ -43,7 +42,10 @@ export interface SyncProvider<Machine extends AnyStateMachine, Message> {
    */
   safeToPrunePrefix?(context: SyncProviderContext<Machine, Message>): Index | null;
 
-  /** Called at each advance of the commit index, with the newest committed cursor. */
+  /**
+   * Called after the commit index has advanced, with the newest committed cursor. The state machine may be far behind `at`: a snapshot
+   * that is taken now belongs to `context.applied`.
+   */
   committed?(at: Cursor, context: SyncProviderContext<Machine, Message>): void;
 
   /**

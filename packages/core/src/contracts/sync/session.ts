@@ -54,7 +54,7 @@ export interface SyncSession<Machine extends AnyStateMachine, Message> {
   /**
    * Advances the session. The runtime calls it before any other method. It calls it again after any other method or context callback, when
    * `context.wakeAfter` expires,
-   * and when peer connections, send capacity, `position` or `ceiling` change. It has the same budget per event loop turn as a provider's
+   * and when the leader, peer connections, send capacity, `position` or `ceiling` change. It has the same budget per event loop turn as a provider's
    * `poll`. The cursor in
    * `done` must be on disk: the runtime checks it against the log.
    */

@@ -88,6 +88,8 @@ export class World {
       engineSession: () => this.engineSession,
       committed: () => this.committed,
       leader: () => this.leader,
+      applied: () => this.committed,
+      requestCheckpoint: null,
       leads: () => this.leads,
       diverged: () => this.diverged,
       isMember: (id) => id !== 'stranger',
