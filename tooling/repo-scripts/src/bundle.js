@@ -31,6 +31,38 @@ const requireInPlace = (names) => ({
 });
 
 /**
+ * Returns a code splitting that merges the chunks which the `index` entry starts with. By default, each dynamic import splits off the modules
+ * that it shares, and Node.js spends a quarter of its import time on resolving the imports between those chunks. Two chunks are merged only
+ * if every entry loads both at its start, both later, or neither. So no entry starts with more code, and no cycle arises.
+ */
+function mergeChunks(chunks) {
+  const byFile = new Map(chunks.map((chunk) => [chunk.fileName, chunk]));
+  const reachedFrom = (start, kinds) => {
+    const reached = new Set([start]);
+    for (const chunk of reached) {
+      for (const file of kinds.flatMap((kind) => chunk[kind]))
+        if (byFile.has(file)) reached.add(byFile.get(file));
+    }
+    return reached;
+  };
+  // The command's entry only handles signals while it imports the rest, so that rest counts as an entry.
+  const command = byFile.get('main.js').dynamicImports.map((file) => byFile.get(file));
+  const reachedSets = [...chunks.filter(({ isEntry }) => isEntry), ...command].flatMap((entry) => [
+    reachedFrom(entry, ['imports']),
+    reachedFrom(entry, ['imports', 'dynamicImports']),
+  ]);
+  const groups = new Map();
+  for (const chunk of reachedFrom(byFile.get('index.js'), ['imports'])) {
+    const key = reachedSets.map((reached) => reached.has(chunk)).join();
+    if (!chunk.isEntry) groups.set(key, new Set([...(groups.get(key) ?? []), ...chunk.moduleIds]));
+  }
+  return {
+    includeDependenciesRecursively: false,
+    groups: [...groups.values()].map((ids, i) => ({ name: `shared-${i + 1}`, test: (id) => ids.has(id) })),
+  };
+}
+
+/**
  * Writes `dist/esm`, `dist/cjs` and the licenses of the included libraries. `entries` and `command` are paths of compiled modules, and an
  * entry keeps its path relative to the command's folder. An entry outside that folder keeps only its name.
  */
@@ -63,13 +95,28 @@ export async function bundle({ root, entries, command, alias }) {
     },
   };
   const output = { comments: false, keepNames: true, minifyInternalExports: false };
-  const esm = await build({
+  const esmOptions = {
     ...common,
     input: named([...entries, command]),
     // Bundlers cannot follow a `require` in an ES module, so the libraries' calls for Node.js modules become imports.
     plugins: [esmExternalRequirePlugin({ external: [BUILT_IN] }), withoutRequireImport],
     output: { ...output, dir: 'dist/esm', format: 'esm', chunkFileNames: 'chunks/[name].js' },
+  };
+  const draft = await build({ ...esmOptions, write: false });
+  const esm = await build({
+    ...esmOptions,
+    // Rolldown requires this for such groups. It would let an entry export internals, which the check below rules out.
+    preserveEntrySignatures: 'allow-extension',
+    output: { ...esmOptions.output, codeSplitting: mergeChunks(draft.output) },
   });
+  for (const { fileName, exports } of esm.output.filter(({ isEntry }) => isEntry)) {
+    const declared = draft.output.find((chunk) => chunk.fileName === fileName).exports;
+    const added = exports.filter((name) => !declared.includes(name));
+    if (added.length > 0)
+      throw new Error(
+        `${fileName} exports the internals ${added.join(', ')}; give them a chunk in mergeChunks`,
+      );
+  }
   const unsafe = esm.output.find(({ code }) => /\b__require\b/.test(code ?? ''));
   if (unsafe !== undefined)
     throw new Error(
