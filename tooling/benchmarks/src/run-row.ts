@@ -46,7 +46,7 @@ async function measureOnce(
   }
 }
 
-/** Measures a benchmark's systems in rounds: A B C, A B C, and so on. If a system fails, it is omitted from that round only. */
+/** Measures a benchmark's systems in rounds, by default A B C, A B C. If a system fails, it is omitted from that round only. */
 export async function runRow(
   row: Row,
   rounds: number,
@@ -59,18 +59,20 @@ export async function runRow(
   const failures: string[] = [];
   const failed: Record<string, number> = {};
   const before = machineTicks();
-  for (let round = 1; round <= rounds; round++) {
-    for (const contender of contenders) {
-      const { name } = contender;
-      report(`${row.name}, round ${round} of ${rounds}: ${name}`);
-      try {
-        given.get(name)?.push(await measureOnce(contender, size, timeoutMs));
-      } catch (error) {
-        failed[name] = (failed[name] ?? 0) + 1;
-        failures.push(`${row.name}, round ${round}: ${name}: ${(error as Error).message}`);
-      }
+  const turns = contenders.flatMap((contender) =>
+    Array.from({ length: rounds }, (_, i) => ({ contender, round: i + 1 })),
+  );
+  if (!row.isSequential) turns.sort((a, b) => a.round - b.round);
+  for (const { contender, round } of turns) {
+    const { name } = contender;
+    report(`${row.name}, round ${round} of ${rounds}: ${name}`);
+    try {
+      given.get(name)?.push(await measureOnce(contender, size, timeoutMs));
+    } catch (error) {
+      failed[name] = (failed[name] ?? 0) + 1;
+      failures.push(`${row.name}, round ${round}: ${name}: ${(error as Error).message}`);
     }
+    if (round === rounds) await contender.close?.();
   }
-  for (const contender of contenders) await contender.close?.();
   return { result: summarizeRounds(row, given, foreignCpuShare(before, machineTicks()), failed), failures };
 }

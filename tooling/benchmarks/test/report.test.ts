@@ -101,6 +101,14 @@ test("rounds that end at etcd's timeout are counted, and are in no figure", () =
   expect(describeLeftOut(summary)[0]).toContain('1 of 3 for sometimes (line); 3 of 3 for always (line).');
 });
 
+test('the table names each strategy that a round has used', () => {
+  const rounds = ['replay', 'snapshot', 'replay'].map(
+    (strategy) => new Map([['line', measured(1, { strategy })]]),
+  );
+  const summary = summarizeRounds(row('ms', contender('smalti')), new Map([['smalti', rounds]]), 0);
+  expect(markdownTable(summary)).toContain('| replay or snapshot |');
+});
+
 test('failed systems are reported beside the figures', () => {
   expect(listCaveats({ others: 0, failed: { etcd: 1, smalti: 2 } })).toEqual([
     'etcd has failed in one round',

@@ -29,6 +29,16 @@ test('systems take turns, and each figure is the median of its rounds', READS_PR
   ]);
 });
 
+test('a sequential row closes each system before it starts the next', READS_PROC, async () => {
+  const events: string[] = [];
+  const close = async () => void events.push('close');
+  const systems = ['smalti', 'etcd'].map((name) => ({ ...contender(name, 1, 2), close }));
+  await runRow({ ...row('ms', ...systems), isSequential: true }, 2, TINY, (turn) =>
+    events.push(turn.split(': ')[1] ?? ''),
+  );
+  expect(events).toEqual(['smalti', 'smalti', 'close', 'etcd', 'etcd', 'close']);
+});
+
 test('a shorter time is a higher speed', READS_PROC, async () => {
   const { result } = await runRow(
     row('ms', contender('smalti', 200), contender('etcd', 100)),

@@ -1,8 +1,10 @@
+import type { ClientHttp2Session, IncomingHttpHeaders } from 'node:http2';
 import { connect, type Socket } from 'node:net';
 import { Writer } from 'protobufjs/minimal.js';
 import type { Client, ClientTask, OnFailure } from './client.ts';
 import * as http2 from './http2-frames.ts';
 import { KEY, KEY_BYTES, makeValue, PreparedRequest } from './prepared.ts';
+import type { Pair } from './shop-data.ts';
 
 const EMPTY_BUFFER = Buffer.alloc(0);
 
@@ -28,6 +30,30 @@ function encodeRequests({
     putRequest(transaction.uint32(0x12).fork().uint32(0x12).fork(), value).ldelim().ldelim();
   }
   return [['/etcdserverpb.KV/Txn', transaction.finish()]];
+}
+
+/** Writes one key with a put, or several in a transaction. Unlike {@link EtcdClient}, it takes any data, and is not for timed loads. */
+export function putOverGrpc(session: ClientHttp2Session, pairs: readonly Pair[]): Promise<void> {
+  const isTransaction = pairs.length > 1;
+  const writer = Writer.create();
+  for (const [key, value] of pairs) {
+    if (isTransaction) writer.uint32(0x12).fork().uint32(0x12).fork();
+    writer.uint32(0x0a).string(key).uint32(0x12).string(value);
+    if (isTransaction) writer.ldelim().ldelim();
+  }
+  const message = writer.finish();
+  const prefix = Buffer.alloc(5);
+  prefix.writeUInt32BE(message.length, 1);
+  const path = `/etcdserverpb.KV/${isTransaction ? 'Txn' : 'Put'}`;
+  return new Promise((resolve, reject) => {
+    const settle = ({ 'grpc-status': status, 'grpc-message': text }: IncomingHttpHeaders): void => {
+      if (status === '0') resolve();
+      else if (status !== undefined) reject(new Error(`etcd has refused a write: ${text}`));
+    };
+    const stream = session.request({ ':method': 'POST', ':path': path, 'content-type': 'application/grpc' });
+    stream.on('response', settle).on('trailers', settle).on('error', reject).resume();
+    stream.end(Buffer.concat([prefix, message]));
+  });
 }
 
 /**

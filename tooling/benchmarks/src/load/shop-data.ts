@@ -1,10 +1,13 @@
 /** The data of a web shop: JSON records of orders, and jobs that send mail. It is the same in every run. */
-import { createHash } from 'node:crypto';
+import { hash as digest } from 'node:crypto';
+import { seededRandom } from '../scale/documents.ts';
 
-/** With these numbers, keys and values have 90 MB. */
 const ORDER_COUNT = 120_000;
 const JOB_COUNT = 100_000;
-const BATCH_ITEMS = 125;
+export const SHOP_ITEMS = ORDER_COUNT + JOB_COUNT;
+export const SHOP_MEGABYTES = 90;
+export const BATCH_ITEMS = 125;
+const UPDATE_COUNT = 2_000;
 
 const splitWords = (text: string): readonly string[] => text.split(' ');
 const FIRST_NAMES = splitWords(
@@ -26,7 +29,7 @@ const FIRST_TIME_MS = Date.UTC(2026, 0, 1);
 
 /** Returns the random choices for one item: a UUID, a token, a person, a time, and a function that draws further numbers. */
 function randomFieldsFor(name: string, number: number) {
-  const hash = createHash('sha512').update(`${name} ${number}`).digest();
+  const hash = digest('sha512', `${name} ${number}`, 'buffer');
   let at = 16;
   const below = (limit: number): number => {
     at += 2;
@@ -38,7 +41,7 @@ function randomFieldsFor(name: string, number: number) {
     below,
     pick,
     id: hash.toString('hex', 0, 16).replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-'),
-    token: createHash('sha256').update(hash).digest('base64url').slice(0, 28),
+    token: digest('sha256', hash, 'base64url').slice(0, 28),
     person: { name: `${first} ${last}`, email: `${first}.${last}${below(1000)}@example.com`.toLowerCase() },
     time: new Date(FIRST_TIME_MS + number * 60_000 + below(60_000)).toISOString(),
   };
@@ -92,7 +95,15 @@ export interface ShopBatch {
   readonly items: readonly (readonly [key: string, value: object])[];
 }
 
-/** Yields the fraction `share` of the data, in batches that fit into one transaction of etcd. */
+export type Pair = readonly [key: string, json: string];
+
+const keyOf = (kind: ShopBatch['kind'], number: number): string => `${kind}:${1_000_000 + number}`;
+
+export function toPairs({ items }: ShopBatch): Pair[] {
+  return items.map(([key, value]) => [key, JSON.stringify(value)]);
+}
+
+/** Yields `share` times the data, in batches that fit into one transaction of etcd. */
 export function* shopBatches(share: number): Generator<ShopBatch> {
   for (const [kind, count, itemOf] of [
     ['order', ORDER_COUNT * share, generateOrder],
@@ -100,17 +111,26 @@ export function* shopBatches(share: number): Generator<ShopBatch> {
   ] as const) {
     for (let from = 0; from < count; from += BATCH_ITEMS) {
       const numbers = Array.from({ length: Math.min(BATCH_ITEMS, count - from) }, (_, i) => from + i);
-      yield { kind, items: numbers.map((number) => [`${kind}:${1_000_000 + number}`, itemOf(number)]) };
+      yield { kind, items: numbers.map((number) => [keyOf(kind, number), itemOf(number)]) };
     }
   }
 }
 
-/** Returns the number of items, and the bytes of their keys and JSON values. */
-export function shopSize(share: number): { readonly items: number; readonly bytes: number } {
-  const size = { items: 0, bytes: 0 };
-  for (const { items } of shopBatches(share)) {
-    size.items += items.length;
-    for (const [key, value] of items) size.bytes += key.length + JSON.stringify(value).length;
-  }
-  return size;
+/** Returns the bytes of the keys and JSON values. */
+export function shopBytes(share: number): number {
+  let bytes = 0;
+  for (const batch of shopBatches(share))
+    for (const [key, json] of toPairs(batch)) bytes += key.length + json.length;
+  return bytes;
+}
+
+/** Returns new values for distinct random orders. Each `revision` chooses other orders, and gives them values that they never had. */
+export function scatteredUpdates(share: number, revision: number): Pair[] {
+  const random = seededRandom(revision);
+  const numbers = new Set<number>();
+  while (numbers.size < UPDATE_COUNT * share) numbers.add(random(ORDER_COUNT * share));
+  return [...numbers].map((number) => [
+    keyOf('order', number),
+    JSON.stringify({ ...generateOrder(number), revision }),
+  ]);
 }

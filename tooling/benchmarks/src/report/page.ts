@@ -28,6 +28,7 @@ const PUBLISHED_COMPARISONS: Readonly<Record<string, Comparison | null>> = {
   keys: null,
   'join-small': { workload: 'catch-up of a new member', peer: 'etcd' },
   'join-link': { workload: 'catch-up with 90 MB of JSON', peer: 'etcd' },
+  return: { workload: 'catch-up with 900 MB of JSON', peer: 'etcd' },
   checkpoint: null,
   machines: null,
   'set-release': null,

@@ -137,6 +137,7 @@ function medianOf({ name, about }: Contender, all: readonly Measured[]): Omit<Sy
   const counts: Record<string, number> = {};
   for (const [head, count] of all.flatMap((round) => Object.entries(round.counts ?? {})))
     counts[head] = (counts[head] ?? 0) + count;
+  const strategy = [...new Set(all.flatMap((round) => round.strategy ?? []))].join(' or ');
   const [p50, p99] = [of(({ latency }) => latency?.p50), of(({ latency }) => latency?.p99)];
   return {
     name,
@@ -146,6 +147,7 @@ function medianOf({ name, about }: Contender, all: readonly Measured[]): Omit<Sy
     latency: p50 === null || p99 === null ? null : { p50, p99 },
     cpuUs: of(({ cpuUs }) => cpuUs),
     loadUs: of(({ loadUs }) => loadUs),
+    ...(strategy === '' ? {} : { strategy }),
     ...(heads.size === 0 ? {} : { more }),
     ...(Object.keys(counts).length === 0 ? {} : { counts }),
   };

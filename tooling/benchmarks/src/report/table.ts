@@ -69,6 +69,7 @@ const MEDIAN_COLUMNS: readonly Column[] = [
 ];
 
 const TRAILING_COLUMNS: readonly Column[] = [
+  { figures: false, head: () => 'strategy', cell: ({ system }) => system.strategy ?? '' },
   { figures: true, head: ({ each }) => `CPU µs / ${each}`, cell: ({ system }) => formatNumber(system.cpuUs) },
   { figures: true, head: () => 'client CPU µs', cell: ({ system }) => formatNumber(system.loadUs) },
   {

@@ -12,7 +12,6 @@ import {
 import { checkpointManyRow, checkpointRow } from './checkpoint.ts';
 import { embeddedRow, groupsRow, machinesRow, serviceReleaseRow, sizesRow } from './embedded.ts';
 import { jobBacklogRow, jobsRow } from './jobs.ts';
-import { joinLinkRow } from './join-link.ts';
 import { keysRow, manyKeysRow } from './keys.ts';
 import { liveViewersRow } from './live-viewers.ts';
 import { bulkLoadRow, largeBulkLoadRow } from './load.ts';
@@ -21,6 +20,7 @@ import { nodesRow } from './nodes.ts';
 import { pagingRow } from './paging.ts';
 import type { Build, Row } from './row.ts';
 import { scaleRows } from './scale.ts';
+import { joinLinkRow, returnRow } from './slow-link.ts';
 import { steadyRow } from './steady.ts';
 import { getCommandRow, pipelineRow, scriptRow, setCommandRow, setReleaseRow } from './throughput.ts';
 
@@ -47,6 +47,7 @@ export function allRows(builds: readonly Build[], scaleSteps: readonly string[] 
     joinSmallRow,
     joinBusyRow,
     joinLinkRow,
+    returnRow,
     checkpointRow,
     checkpointManyRow,
     restartRow,

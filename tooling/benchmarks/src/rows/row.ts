@@ -26,6 +26,8 @@ export interface Measured {
   readonly more?: Readonly<Record<string, number>>;
   /** Numbers of events, by column heading. They are summed over the rounds, because a median would hide a rare event. */
   readonly counts?: Readonly<Record<string, number>>;
+  /** How a member has caught up. */
+  readonly strategy?: string;
   /** Faults that did not prevent the measurement, such as a stalled node. */
   readonly warnings?: readonly string[];
   /** If true, the system waited for a timeout, so this round is counted but its figures are not used. */
@@ -67,6 +69,8 @@ export interface Row {
   readonly contenders: readonly Contender[];
   /** If true, one system needs minutes for one round, and so gets a longer timeout. */
   readonly slow?: boolean;
+  /** If true, each system runs all its rounds before the next one starts, because together they would not fit into memory. */
+  readonly isSequential?: boolean;
   /** The timeout for one system in one round, if neither default fits. */
   readonly timeoutMs?: number;
 }

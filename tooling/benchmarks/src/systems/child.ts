@@ -5,6 +5,10 @@ import { until as poll } from '@smalti/config/until';
 /** The number of characters kept from the end of a process's output. */
 const OUTPUT_TAIL_LENGTH = 2_000;
 
+const START_POLL_MS = 100;
+/** A server may have to load a large state. */
+const START_TIMEOUT_MS = 600_000;
+
 const runningChildren = new Set<Child>();
 // Kill the children before their directories are removed.
 process.prependOnceListener('exit', () => {
@@ -136,7 +140,7 @@ export async function untilServed(
 ): Promise<void> {
   const gone = (): boolean => children.some(({ hasEnded }) => hasEnded);
   try {
-    await until(`${what} serves`, async () => gone() || (await holds()));
+    await until(`${what} serves`, async () => gone() || (await holds()), START_POLL_MS, START_TIMEOUT_MS);
     if (gone()) throw new Error(`${what}: a process has exited`);
   } catch (error) {
     throw new Error(

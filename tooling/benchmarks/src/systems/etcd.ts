@@ -1,7 +1,11 @@
-import { rmSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
+import { type ClientHttp2Session, connect } from 'node:http2';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '@smalti/config/free-port';
+import { putOverGrpc } from '../load/etcd-client.ts';
 import { runLoad } from '../load/run-load.ts';
+import type { Pair } from '../load/shop-data.ts';
 import { makeScratch, removeScratch } from '../scratch.ts';
 import { Child, until, untilServed } from './child.ts';
 import type { Members } from './members.ts';
@@ -12,6 +16,7 @@ interface Status {
   readonly raftAppliedIndex?: string;
   readonly leader?: string;
   readonly header?: { readonly member_id?: string };
+  readonly responses?: readonly { readonly response_range: { readonly kvs?: { value: string }[] } }[];
 }
 
 interface MemberAddress {
@@ -27,7 +32,8 @@ interface Member extends MemberAddress {
 
 /** The entries that etcd retains after a snapshot. If the log has fewer entries, a new member receives the log instead of a snapshot. */
 const KEPT_ENTRIES = 5_000;
-const DEFAULT_SNAPSHOT_EVERY = 100_000;
+/** A leader skips compactions for this long after it has sent a snapshot. */
+const COMPACTION_PAUSE_MS = 30_000;
 /** This margin covers the repeated proposal. */
 const PUBLISH_MARGIN_MS = 300;
 /** A member that times out more often is busy with a long transfer, and does not idle. */
@@ -44,22 +50,30 @@ export function endsAtPublishTimeout(endMs: number, timeoutsMs: readonly number[
 /** An etcd cluster with one process per member, on loopback and disk. */
 export class EtcdMembers implements Members {
   readonly #program: string;
-  readonly #directory = makeScratch();
+  readonly #directory: string;
   /** The entries between snapshots and log compactions; null for etcd's default. */
   readonly #snapshotEvery: number | null;
   readonly #members: Member[] = [];
   #leaderIndex = 0;
   #watchedIndex = 2;
   startLog: StartLog | null = null;
+  #snapshotSentAt = Number.NEGATIVE_INFINITY;
+  #grpcSession: ClientHttp2Session | null = null;
   #joinerPorts: MemberAddress = { name: '', client: 0, peer: 0 };
 
-  private constructor(program: string, snapshotEvery: number | null) {
+  private constructor(program: string, snapshotEvery: number | null, directory: string) {
+    this.#directory = directory;
     this.#program = program;
     this.#snapshotEvery = snapshotEvery;
   }
 
-  static async start(program: string, snapshotEvery: number | null = null, count = 3): Promise<EtcdMembers> {
-    const members = new EtcdMembers(program, snapshotEvery);
+  static async start(
+    program: string,
+    snapshotEvery: number | null = null,
+    count = 3,
+    directory = makeScratch(),
+  ): Promise<EtcdMembers> {
+    const members = new EtcdMembers(program, snapshotEvery, directory);
     try {
       await members.#bootstrap(count);
       return members;
@@ -95,6 +109,19 @@ export class EtcdMembers implements Members {
     return member.child;
   }
 
+  /** How the watched member has caught up. */
+  get strategy(): string {
+    return this.startLog?.findAll(/"applying snapshot"/).length ? 'snapshot' : 'replication';
+  }
+
+  /** Watches a current follower, but not the first leader, to which the clients are connected. */
+  async watchFollower(): Promise<void> {
+    const all = await Promise.all(this.#members.map((_, i) => this.#fetchStatus(i)));
+    this.#watchedIndex = all.findLastIndex(
+      ({ leader, header }, i) => leader !== header?.member_id && i !== this.#leaderIndex,
+    );
+  }
+
   wasStartDelayed(): boolean {
     if (this.startLog === null) return false;
     const timeoutsMs = this.startLog.findAll(/failed to publish local member/).map(({ ms }) => ms);
@@ -119,14 +146,14 @@ export class EtcdMembers implements Members {
   }
 
   async compactLogs(): Promise<void> {
-    // Keep writing one key until the log is long enough for its first entries to be compacted, whatever the size of the state.
-    while (
-      (await this.leaderApplied()) <
-      KEPT_ENTRIES + 3 * (this.#snapshotEvery ?? DEFAULT_SNAPSHOT_EVERY)
-    ) {
+    await sleep(Math.max(0, this.#snapshotSentAt + COMPACTION_PAUSE_MS - performance.now()));
+    const needed = (await this.leaderApplied()) + KEPT_ENTRIES;
+    const running = this.#members.filter(({ child }) => !child.hasEnded);
+    // etcd takes a snapshot only after a number of entries, so keep writing one key.
+    while (running.some((member) => this.#readSnapshotIndex(member) < needed)) {
       await runLoad({
-        ...{ endpoint: this.endpoint, operation: 'set', connections: 64, depth: 1, together: false },
-        ...{ bytes: 48, keys: 1, time: { warmMs: 0, ms: 500 }, pids: [] },
+        ...{ endpoint: this.endpoint, operation: 'set', connections: 64, depth: 4, together: false },
+        ...{ bytes: 48, keys: 1, time: { warmMs: 0, ms: 1_000 }, pids: [] },
       });
     }
   }
@@ -169,13 +196,20 @@ export class EtcdMembers implements Members {
   }
 
   /** Writes the keys in one transaction. etcd allows 128 of them. */
-  async putAll(pairs: readonly (readonly [key: string, value: string])[]): Promise<void> {
-    const base64 = (text: string): string => Buffer.from(text).toString('base64');
-    const success = pairs.map(([key, value]) => ({ requestPut: { key: base64(key), value: base64(value) } }));
-    await this.#callGateway(this.#leaderIndex, '/v3/kv/txn', { success });
+  putAll(pairs: readonly Pair[]): Promise<void> {
+    this.#grpcSession ??= connect(`http://127.0.0.1:${this.endpoint.port}`);
+    return putOverGrpc(this.#grpcSession, pairs);
+  }
+
+  /** Reads up to 128 keys from the watched member's own state. */
+  async readWatched(keys: readonly string[]): Promise<string[]> {
+    const success = keys.map((key) => ({ requestRange: { key: btoa(key), serializable: true } }));
+    const { responses = [] } = await this.#callGateway(this.#watchedIndex, '/v3/kv/txn', { success });
+    return responses.map(({ response_range }) => atob(response_range.kvs?.[0]?.value ?? ''));
   }
 
   async close(): Promise<void> {
+    this.#grpcSession?.destroy();
     await Promise.all(this.#members.map(({ child }) => child.kill()));
     removeScratch(this.#directory);
   }
@@ -217,7 +251,16 @@ export class EtcdMembers implements Members {
   #launch(args: readonly string[], isWatched: boolean): Child {
     const child = new Child(this.#program, [...args, '--log-level', isWatched ? 'info' : 'error']);
     if (isWatched) this.startLog = new StartLog(child, 'published local member to cluster through raft');
+    child.onLogLine((line) => {
+      if (line.includes('"applying snapshot"')) this.#snapshotSentAt = performance.now();
+    });
     return child;
+  }
+
+  /** Returns the index of a member's newest snapshot, whose file is named TERM-INDEX.snap. */
+  #readSnapshotIndex({ name }: Member): number {
+    const files = readdirSync(join(this.#directory, name, 'member/snap'));
+    return Math.max(...files.map((file) => Number.parseInt(/-(\w+)\.snap$/.exec(file)?.[1] ?? '0', 16)));
   }
 
   async #fetchApplied(i: number): Promise<number> {

@@ -35,6 +35,10 @@ export interface SmaltiSettings {
   readonly program?: string;
   /** The contents of the configuration file. */
   readonly config?: object;
+  /** The source of a configuration module with a service. It replaces `config`, and the nodes have no Redis port. */
+  readonly serviceModule?: string;
+  /** The scratch directory, which may hold a saved cluster. Default: a new one. */
+  readonly directory?: string;
   /** The initial number of nodes. Default 3. */
   readonly nodes?: number;
 }
@@ -65,9 +69,10 @@ const WAIT_TIMEOUT_MS = 600_000;
 
 /** A reference cluster with one process per node, on loopback and disk. */
 export class SmaltiMembers implements Members {
-  readonly #directory = makeScratch();
+  readonly #directory: string;
   readonly #program: string;
   readonly #flags: readonly string[];
+  readonly #portFlags: readonly (keyof Ports)[];
   readonly #nodes: Node[] = [];
   #leaderIndex = 0;
   #watchedIndex = 2;
@@ -76,9 +81,22 @@ export class SmaltiMembers implements Members {
   #joinerPorts: Ports = { resp: 0, http: 0, listen: 0 };
   startLog: StartLog | null = null;
 
-  private constructor({ root = ROOT, program = programOf(root), config = {} }: SmaltiSettings) {
+  private constructor({
+    root = ROOT,
+    program = programOf(root),
+    config = {},
+    serviceModule,
+    directory = makeScratch(),
+  }: SmaltiSettings) {
+    this.#directory = directory;
     this.#program = program;
-    const files = { 'group.key': 'k'.repeat(32), token: TOKEN, 'config.json': JSON.stringify(config) };
+    this.#portFlags = serviceModule === undefined ? ['resp', 'http', 'listen'] : ['http', 'listen'];
+    const configFile = serviceModule === undefined ? 'config.json' : 'config.mjs';
+    const files = {
+      'group.key': 'k'.repeat(32),
+      token: TOKEN,
+      [configFile]: serviceModule ?? JSON.stringify(config),
+    };
     const [key, token, configuration] = Object.entries(files).map(([name, content]) => {
       const path = join(this.#directory, name);
       writeFileSync(path, content, { mode: 0o600 });
@@ -127,6 +145,22 @@ export class SmaltiMembers implements Members {
     return first === undefined ? null : this.startLog.lastMs - first.ms;
   }
 
+  /** How the watched member has caught up. A short lag needs no sync session. */
+  get strategy(): string {
+    const chosen = this.startLog?.findAll(/"catching up with /).map(({ text }) => JSON.parse(text).way) ?? [];
+    return chosen.join(', then ') || 'replication';
+  }
+
+  get watchedPorts(): Ports {
+    return this.#nodes[this.#watchedIndex] as Node;
+  }
+
+  /** Watches a current follower, but not the first leader, to which the clients are connected. */
+  async watchFollower(): Promise<void> {
+    const { leader } = await this.#fetchStatus(this.#leaderIndex);
+    this.#watchedIndex = this.#nodes.findLastIndex(({ id }, i) => id !== leader && i !== this.#leaderIndex);
+  }
+
   get leading(): Child {
     return (this.#nodes[this.#leaderIndex] as Node).child;
   }
@@ -172,6 +206,12 @@ export class SmaltiMembers implements Members {
     if (!taken.ok) throw new Error(`no checkpoint is taken: ${text}`);
   }
 
+  /** Requests a checkpoint until one is agreed, however long that takes for a large state. */
+  async takeCheckpoint(): Promise<void> {
+    const take = () => this.requestCheckpoint(`?timeout=${WAIT_TIMEOUT_MS}`).then(() => true);
+    await until('a checkpoint is taken', take, 500);
+  }
+
   async checkpoint(): Promise<void> {
     const { http } = this.#nodes[this.#leaderIndex] as Node;
     await this.writeOneKey();
@@ -190,10 +230,14 @@ export class SmaltiMembers implements Members {
   async compactLogs(share = 1): Promise<void> {
     const before = share * (await this.leaderApplied());
     for (let i = 0; i < 2; i++) await this.checkpoint();
-    for (const i of this.#nodes.keys()) {
-      const cut = async (): Promise<boolean> => (await this.#fetchStatus(i)).log.first > before;
-      await until('logs are cut', cut, 50, WAIT_TIMEOUT_MS);
-    }
+    await this.untilCompacted(before);
+  }
+
+  /** Waits until no running member has the entry at `index`. */
+  async untilCompacted(index: number): Promise<void> {
+    const isCompacted = async () =>
+      (await this.#fetchRunningStatuses()).every(({ log }) => log.first > index);
+    await until('the logs are compacted', isCompacted, 50, WAIT_TIMEOUT_MS);
   }
 
   /** Waits until no checkpoint is being created. */
@@ -201,7 +245,7 @@ export class SmaltiMembers implements Members {
     await until(
       'checkpoints are cut',
       async () => {
-        const all = await Promise.all([...this.#nodes.keys()].map((i) => this.#fetchStatus(i)));
+        const all = await this.#fetchRunningStatuses();
         return all.every(({ checkpoints }) => checkpoints.cutting === null && checkpoints.waiting === null);
       },
       lookMs,
@@ -265,10 +309,7 @@ export class SmaltiMembers implements Members {
   }
 
   #startNode(id: string, place: Ports, flags: readonly string[]): void {
-    const places = (['resp', 'http', 'listen'] as const).flatMap((flag) => [
-      `--${flag}`,
-      `127.0.0.1:${place[flag]}`,
-    ]);
+    const places = this.#portFlags.flatMap((flag) => [`--${flag}`, `127.0.0.1:${place[flag]}`]);
     const args = ['--id', id, ...places, ...flags, ...this.#flags, '--data', join(this.#directory, id)];
     this.#nodes.push({ id, args, ...place, child: this.#launch(args, flags.includes('--join')) });
   }
@@ -279,6 +320,10 @@ export class SmaltiMembers implements Members {
     const child = new Child(process.execPath, [this.#program, 'node', ...args, ...level], { NODE_OPTIONS });
     if (isWatched) this.startLog = new StartLog(child, 'online');
     return child;
+  }
+
+  #fetchRunningStatuses(): Promise<Status[]> {
+    return Promise.all(this.#nodes.flatMap(({ child }, i) => (child.hasEnded ? [] : this.#fetchStatus(i))));
   }
 
   async #fetchStatus(i: number): Promise<Status> {
