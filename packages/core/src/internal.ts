@@ -110,3 +110,4 @@ export {
   type StoredCheckpoint,
 } from './host/paging/checkpoint-views.ts';
 export { memberId, memberIncarnation } from './vocabulary/ids.ts';
+export { sharedState } from './vocabulary/shared-state.ts';

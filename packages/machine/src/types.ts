@@ -220,13 +220,27 @@ export interface MachineDefinition<Commands = unknown, Queries = unknown> {
     /** Encodes the results of commands and queries. */
     readonly results: Codec<unknown>;
   };
+  /** Carries the types only, and is never set. */
+  readonly types?: {
+    /** The type of the declared commands. */
+    readonly commands: Commands;
+    /** The type of the declared queries. */
+    readonly queries: Queries;
+  };
+  // The inputs are looked up in a mapped type, because TypeScript cannot compare a generic `InputOf` with that of another copy of this package.
   /**
    * Validates and encodes a call of a command, for `group.execute`.
    * @throws SmaltiError `BAD_OPTION` for an unknown name or an invalid input; `ENCODING` if the input cannot be encoded.
    */
-  command<Name extends keyof Commands & string>(name: Name, input: InputOf<Commands[Name]>): MachineCommand;
+  command<Name extends keyof Commands & string>(
+    name: Name,
+    input: { [Each in keyof Commands]: InputOf<Commands[Each]> }[Name],
+  ): MachineCommand;
   /** Validates and encodes a call of a query, for `group.query`. It throws like {@link command}. */
-  query<Name extends keyof Queries & string>(name: Name, input: InputOf<Queries[Name]>): MachineQuery;
+  query<Name extends keyof Queries & string>(
+    name: Name,
+    input: { [Each in keyof Queries]: InputOf<Queries[Each]> }[Name],
+  ): MachineQuery;
 }
 
 /** One async function for each declared command or query. */

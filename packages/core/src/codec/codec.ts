@@ -1,3 +1,5 @@
+import { sharedState } from '../vocabulary/shared-state.ts';
+
 /**
  * Converts values to bytes and back. Encoding must be deterministic, and `decode(encode(v))` must equal `v`. A codec for untrusted input
  * must throw on any bytes it could not have produced, and never read past their end. Both methods are synchronous, and their result may
@@ -11,7 +13,7 @@ export interface Codec<T> {
   decode(bytes: Uint8Array): T;
 }
 
-const copyFreeCodecs = new WeakSet<object>();
+const copyFreeCodecs = sharedState('copyFreeCodecs', new WeakSet<object>());
 
 /**
  * Returns `codec`, and records that nothing ever changes the bytes that its `encode` returns or its `decode` receives. The runtime then

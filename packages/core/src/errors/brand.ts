@@ -1,11 +1,11 @@
 /**
- * Makes `instanceof` recognize an error class by a brand symbol. An application may load several copies of a package, each with its own
- * classes, and `instanceof` must accept errors from all of them. Call this in a static block of the class.
+ * Makes `instanceof` recognize a class by a brand symbol. An application may load several copies of a package, each with its own
+ * classes, and `instanceof` must accept instances from all of them. Call this in a static block of the class.
  *
  * @param isOlder recognizes errors from releases that had no brands.
  */
 export function brand(
-  type: { readonly prototype: Error },
+  type: { readonly prototype: object },
   name: string,
   isOlder: (value: object) => boolean = () => false,
 ): void {

@@ -226,26 +226,19 @@ export interface ServiceDefinition<Commands = unknown, Queries = unknown>
   extends MachineDefinition<Commands, Queries> {
   /** From this machine version on, only the leader runs handlers. */
   readonly logWritesSince: number;
-  /** Carries the types only, and is never set. */
-  readonly types?: {
-    /** The type of the declared commands. */
-    readonly commands: Commands;
-    /** The type of the declared queries. */
-    readonly queries: Queries;
-  };
   /**
    * Encodes a call of a command, for `group.execute`. The leader runs the schema.
    * @throws SmaltiError `BAD_OPTION` for an unknown name; `ENCODING` if the input cannot be encoded.
    */
   command<Name extends keyof Commands & string>(
     name: Name,
-    input: InputOf<Commands[Name]>,
+    input: { [Each in keyof Commands]: InputOf<Commands[Each]> }[Name],
     options?: CallerOptions,
   ): MachineCommand;
   /** Encodes a call of a query, for `group.query`. It throws like {@link command}. */
   query<Name extends keyof Queries & string>(
     name: Name,
-    input: InputOf<Queries[Name]>,
+    input: { [Each in keyof Queries]: InputOf<Queries[Each]> }[Name],
     options?: CallerOptions,
   ): MachineQuery;
   /** Returns the scheduled tasks of a group that runs this service. */

@@ -17,6 +17,7 @@ import {
   sessionKeyOf,
   toClientSessionId,
 } from '@smalti/core/client-session';
+import { sharedState } from '@smalti/core/internal';
 import type { Checkpoints, TakenCheckpoint } from '../api/checkpoints.ts';
 import { callError, errorWithCause, indexPassedError } from '../api/errors.ts';
 import type { EventOptions, GroupEvent } from '../api/events.ts';
@@ -41,17 +42,22 @@ import { type BriefStatus, collectBriefStatus, collectStatus } from './status.ts
 /** The error codes that mean that a command's outcome is known, although it has no result. */
 const KNOWN_OUTCOME_CODES: ReadonlySet<ErrorCode> = new Set(['REJECTED', 'COMMAND_SKIPPED', 'REPLY_GONE']);
 
-const runtimeByGroup = new WeakMap<object, GroupRuntime>();
+interface GroupProbes {
+  briefStatus(): BriefStatus;
+  mayHaveProtocol1Member(): boolean;
+}
+
+/** `openCollections` of the bundle may receive a group from another copy of this package. */
+const probesByGroup = sharedState('groupProbes', new WeakMap<object, GroupProbes>());
 
 /** Returns a few fields of `group.status()`, without building the others. A wrapper around a group is asked for its whole status. */
 export function readBriefStatus(group: { status(): GroupStatus }): BriefStatus {
-  const runtime = runtimeByGroup.get(group);
-  return runtime === undefined ? group.status() : collectBriefStatus(runtime);
+  return probesByGroup.get(group)?.briefStatus() ?? group.status();
 }
 
 /** Returns true unless every member is known to run a release after 0.1.0. It is true for a wrapper around a group. */
 export function mayHaveProtocol1Member(group: object): boolean {
-  return runtimeByGroup.get(group)?.presences.mayHaveProtocol1Member ?? true;
+  return probesByGroup.get(group)?.mayHaveProtocol1Member() ?? true;
 }
 
 /** The public API of a group. */
@@ -69,7 +75,10 @@ export class GroupFacade<Command, Query, Result>
   constructor(runtime: GroupRuntime, clock: Clock, onClosed: (closing: Promise<void>) => void) {
     super(runtime);
     this.#runtime = runtime;
-    runtimeByGroup.set(this, runtime);
+    probesByGroup.set(this, {
+      briefStatus: () => collectBriefStatus(runtime),
+      mayHaveProtocol1Member: () => runtime.presences.mayHaveProtocol1Member,
+    });
     this.#clock = clock;
     this.#onClosing = onClosed;
     this.checkpoints = {

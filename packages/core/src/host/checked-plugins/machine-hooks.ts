@@ -1,5 +1,6 @@
 // These hooks connect a machine from `defineMachine` to nodes and clients, which do not import `@smalti/machine`. The symbols are
 // registered, because a definition may come from another copy of that package.
+import { brand } from '../../errors/brand.ts';
 import type { SmaltiError } from '../../errors/smalti-error.ts';
 import type { Logger } from '../../ports/logger.ts';
 
@@ -58,6 +59,10 @@ export function givenInputOf(call: unknown): Uint8Array | undefined {
 
 /** Takes the place of a query in a read. `run` is called when the read is due, and may ask the machine any number of queries. */
 export class GuardedQuery {
+  static {
+    brand(GuardedQuery, 'GuardedQuery');
+  }
+
   readonly run: (ask: (query: unknown) => unknown) => unknown;
 
   constructor(run: GuardedQuery['run']) {

@@ -1,9 +1,10 @@
+import { sharedState } from '../../vocabulary/shared-state.ts';
 import type { Watchdog } from '../checked-plugins/service-hooks.ts';
 
 const MAX_NAMED_HANDLERS = 5;
 
 /** A process has one watchdog, so these records cover all its nodes, and outlast them. */
-const terminatedHandlers = new WeakMap<Watchdog, Set<string>>();
+const terminatedHandlers = sharedState('terminatedHandlers', new WeakMap<Watchdog, Set<string>>());
 
 /** @param handler the kind and the name, such as `the action mail`. */
 export function recordTermination(watchdog: Watchdog, handler: string): void {
