@@ -448,6 +448,10 @@ importers:
         version: 5.1.1(@opentelemetry/api@1.10.0)(@types/node@24.19.2)(@vitest/coverage-v8@5.1.1)(vite@8.3.8(@types/node@24.19.2)(esbuild@0.28.2)(yaml@2.9.1))
 
   packages/auto-sync:
+    dependencies:
+      '@smalti/core':
+        specifier: workspace:*
+        version: link:../core
     devDependencies:
       '@smalti/compliance':
         specifier: workspace:^
@@ -455,9 +459,6 @@ importers:
       '@smalti/config':
         specifier: workspace:^
         version: link:../../tooling/config
-      '@smalti/core':
-        specifier: workspace:^
-        version: link:../core
       '@smalti/log-replay':
         specifier: workspace:^
         version: link:../log-replay
@@ -475,13 +476,14 @@ importers:
         version: 5.1.1(@opentelemetry/api@1.10.0)(@types/node@24.19.2)(@vitest/coverage-v8@5.1.1)(vite@8.3.8(@types/node@24.19.2)(esbuild@0.28.2)(yaml@2.9.1))
 
   packages/backup:
+    dependencies:
+      '@smalti/core':
+        specifier: workspace:*
+        version: link:../core
     devDependencies:
       '@smalti/config':
         specifier: workspace:^
         version: link:../../tooling/config
-      '@smalti/core':
-        specifier: workspace:^
-        version: link:../core
       '@smalti/platform-node':
         specifier: workspace:^
         version: link:../platform-node
@@ -512,6 +514,9 @@ importers:
       '@smalti/backup':
         specifier: workspace:*
         version: link:../backup
+      '@smalti/core':
+        specifier: workspace:*
+        version: link:../core
       '@smalti/keyspace':
         specifier: workspace:*
         version: link:../keyspace
@@ -540,9 +545,6 @@ importers:
       '@smalti/config':
         specifier: workspace:^
         version: link:../../tooling/config
-      '@smalti/core':
-        specifier: workspace:^
-        version: link:../core
       '@smalti/fixtures':
         specifier: workspace:^
         version: link:../../tooling/fixtures
@@ -567,6 +569,9 @@ importers:
       '@smalti/collections':
         specifier: workspace:*
         version: link:../collections
+      '@smalti/core':
+        specifier: workspace:*
+        version: link:../core
       '@smalti/keyspace':
         specifier: workspace:*
         version: link:../keyspace
@@ -583,9 +588,6 @@ importers:
       '@smalti/config':
         specifier: workspace:^
         version: link:../../tooling/config
-      '@smalti/core':
-        specifier: workspace:^
-        version: link:../core
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
@@ -610,6 +612,9 @@ importers:
 
   packages/collections:
     dependencies:
+      '@smalti/core':
+        specifier: workspace:*
+        version: link:../core
       '@smalti/keyspace':
         specifier: workspace:*
         version: link:../keyspace
@@ -626,9 +631,6 @@ importers:
       '@smalti/config':
         specifier: workspace:^
         version: link:../../tooling/config
-      '@smalti/core':
-        specifier: workspace:^
-        version: link:../core
       '@smalti/simulator':
         specifier: workspace:^
         version: link:../simulator
@@ -647,6 +649,9 @@ importers:
 
   packages/compliance:
     dependencies:
+      '@smalti/core':
+        specifier: workspace:*
+        version: link:../core
       '@smalti/platform-node':
         specifier: workspace:*
         version: link:../platform-node
@@ -669,9 +674,6 @@ importers:
       '@smalti/config':
         specifier: workspace:^
         version: link:../../tooling/config
-      '@smalti/core':
-        specifier: workspace:^
-        version: link:../core
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
@@ -737,6 +739,10 @@ importers:
         version: 5.1.1(@opentelemetry/api@1.10.0)(@types/node@24.19.2)(@vitest/coverage-v8@5.1.1)(vite@8.3.8(@types/node@24.19.2)(esbuild@0.28.2)(yaml@2.9.1))
 
   packages/keyspace:
+    dependencies:
+      '@smalti/core':
+        specifier: workspace:*
+        version: link:../core
     devDependencies:
       '@smalti/compliance':
         specifier: workspace:^
@@ -744,9 +750,6 @@ importers:
       '@smalti/config':
         specifier: workspace:^
         version: link:../../tooling/config
-      '@smalti/core':
-        specifier: workspace:^
-        version: link:../core
       '@smalti/simulator':
         specifier: workspace:^
         version: link:../simulator
@@ -802,6 +805,9 @@ importers:
 
   packages/machine:
     dependencies:
+      '@smalti/core':
+        specifier: workspace:*
+        version: link:../core
       '@smalti/keyspace':
         specifier: workspace:*
         version: link:../keyspace
@@ -812,9 +818,6 @@ importers:
       '@smalti/config':
         specifier: workspace:^
         version: link:../../tooling/config
-      '@smalti/core':
-        specifier: workspace:^
-        version: link:../core
       '@smalti/simulator':
         specifier: workspace:^
         version: link:../simulator
@@ -842,6 +845,9 @@ importers:
       '@smalti/collections':
         specifier: workspace:*
         version: link:../collections
+      '@smalti/core':
+        specifier: workspace:*
+        version: link:../core
       '@smalti/keyspace':
         specifier: workspace:*
         version: link:../keyspace
@@ -888,9 +894,6 @@ importers:
       '@smalti/config':
         specifier: workspace:^
         version: link:../../tooling/config
-      '@smalti/core':
-        specifier: workspace:^
-        version: link:../core
       '@smalti/simulator':
         specifier: workspace:^
         version: link:../simulator
@@ -933,6 +936,9 @@ importers:
 
   packages/raft:
     dependencies:
+      '@smalti/core':
+        specifier: workspace:*
+        version: link:../core
       '@smalti/wire':
         specifier: workspace:*
         version: link:../wire
@@ -940,9 +946,6 @@ importers:
       '@smalti/config':
         specifier: workspace:^
         version: link:../../tooling/config
-      '@smalti/core':
-        specifier: workspace:^
-        version: link:../core
       '@smalti/simulator':
         specifier: workspace:^
         version: link:../simulator
@@ -979,6 +982,9 @@ importers:
       '@smalti/collections':
         specifier: workspace:*
         version: link:../collections
+      '@smalti/core':
+        specifier: workspace:*
+        version: link:../core
       '@smalti/keyspace':
         specifier: workspace:*
         version: link:../keyspace
@@ -1013,9 +1019,6 @@ importers:
       '@smalti/config':
         specifier: workspace:^
         version: link:../../tooling/config
-      '@smalti/core':
-        specifier: workspace:^
-        version: link:../core
       '@smalti/fixtures':
         specifier: workspace:^
         version: link:../../tooling/fixtures
@@ -1052,13 +1055,13 @@ importers:
       '@noble/hashes':
         specifier: 'catalog:'
         version: 2.4.0
+      '@smalti/core':
+        specifier: workspace:*
+        version: link:../core
     devDependencies:
       '@smalti/config':
         specifier: workspace:^
         version: link:../../tooling/config
-      '@smalti/core':
-        specifier: workspace:^
-        version: link:../core
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
@@ -1463,6 +1466,9 @@ importers:
 
   packages/wire:
     dependencies:
+      '@smalti/core':
+        specifier: workspace:*
+        version: link:../core
       protobufjs:
         specifier: 'catalog:'
         version: 8.8.1
@@ -1473,9 +1479,6 @@ importers:
       '@smalti/config':
         specifier: workspace:^
         version: link:../../tooling/config
-      '@smalti/core':
-        specifier: workspace:^
-        version: link:../core
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2

@@ -113,9 +113,7 @@ function checkManifest(repository: Repository, folder: string, manifest: Manifes
   const all = { dependencies, devDependencies, peerDependencies };
   for (const [kind, ranges] of Object.entries(all)) {
     const catalog = kind === 'peerDependencies' ? 'catalog:peers' : 'catalog:';
-    // The internals may change in any version of core, and a later version of a dependency may require such a core.
-    const isExact = kind === 'dependencies' || (kind === 'peerDependencies' && internalsUser !== undefined);
-    const own = isExact ? 'workspace:*' : 'workspace:^';
+    const own = kind === 'dependencies' ? 'workspace:*' : 'workspace:^';
     for (const [name, range] of Object.entries(ranges)) {
       const wanted = name === 'smalti' || name.startsWith('@smalti/') ? own : catalog;
       expect(range === wanted, `${name} is '${range}' and not '${wanted}'`);
@@ -124,8 +122,15 @@ function checkManifest(repository: Repository, folder: string, manifest: Manifes
   for (const name of Object.keys(peerDependencies)) {
     expect(name in devDependencies, `${name} is a peer but not in devDependencies: its tests cannot find it`);
   }
-  // Libraries must declare core as a peer dependency. Applications are exempt, because they own their dependencies.
-  if (folder.startsWith('packages/') && !byItself && manifest.name !== core && manifest.name !== ADAPTERS) {
+  if (manifest.name === core) return problems;
+  if (internalsUser !== undefined) {
+    // The internals may change in any version of core, and pnpm and Yarn only warn of a peer with the wrong version.
+    const isOrdinary = core in dependencies && !(core in peerDependencies);
+    expect(
+      isOrdinary,
+      `${core} must be in dependencies and no peer, because ${internalsUser.path} imports its internals`,
+    );
+  } else if (folder.startsWith('packages/') && !byItself && manifest.name !== ADAPTERS) {
     const isPeer = core in peerDependencies && !(core in dependencies);
     expect(isPeer, `${core} is not a peer, and an application may get it more than once`);
   }

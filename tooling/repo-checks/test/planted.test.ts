@@ -281,7 +281,7 @@ it.each([
   ['raft/test/a.ts', `import { type Clock, old as other } from '@smalti/core';`, 'deprecated old'],
   ['raft/src/a.ts', `export type { old } from '@smalti/core';`, 'deprecated old'],
   ['raft/src/a.ts', `type Old = import('@smalti/core').old;`, 'deprecated old'],
-  ['raft/src/a.ts', `import '@smalti/core/internal';`, "core is 'workspace:^' and not 'workspace:*'"],
+  ['raft/src/a.ts', `import '@smalti/core/internal';`, 'core must be in dependencies and no peer'],
   ['storage-wal/src/a.ts', `import '@smalti/core/internal';`, 'which a plugin may not'],
 ])('guards the exports of core against %s with %s', (path, text, message) => {
   const repository = sampleRepo({
