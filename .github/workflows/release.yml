@@ -60,6 +60,8 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+          # The release checks that each version has its tag.
+          fetch-depth: 0
       # Trusted publishing needs npm 11.5.1 or newer, which the latest Node.js 24 includes.
       - uses: actions/setup-node@v7
         with:
@@ -72,5 +74,6 @@ jobs:
         with:
           publish-script: npx -y pnpm@10 release --publish
         env:
-          # This secret exists only during the first release of a package, which cannot have a trusted publisher yet.
-          NODE_AUTH_TOKEN: ${{ secrets.NPM_FIRST_RELEASE_TOKEN }}
+          # Annotated tags need a committer.
+          GIT_COMMITTER_NAME: github-actions[bot]
+          GIT_COMMITTER_EMAIL: 41898282+github-actions[bot]@users.noreply.github.com

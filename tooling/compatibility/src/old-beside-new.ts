@@ -10,7 +10,7 @@
  *
  * Usage: pnpm test:upgrade [--release 0.2.0] [--clients 8] [--rounds 2]
  */
-import { copyFileSync, cpSync, mkdirSync, readFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { type ClusterNode, PROGRAM } from '@smalti/integration-tests/processes';
@@ -75,9 +75,9 @@ async function tryRelease(release: Release): Promise<void> {
     }
     const packages = join(machine.directory, 'packages');
     const old = unpackPackages(release, packages);
-    const staged = stagePackages(repositoryRoot, readRepository(), join(machine.directory, 'today'));
-    for (const folder of staged.filter((each) => readPackageName(each) === GENERATOR_PACKAGE))
-      cpSync(folder, join(packages, GENERATOR_PACKAGE), { recursive: true });
+    const repository = readRepository();
+    const generator = repository.packages.filter(({ manifest }) => manifest.name === GENERATOR_PACKAGE);
+    await stagePackages(repositoryRoot, repository, packages, generator);
     const names = new Set([GENERATOR_PACKAGE, ...old.map(readPackageName)]);
     const elsewhere = machine.env.npm_config_registry ?? '';
     await using registry = await LocalRegistry.start(elsewhere, (name) => names.has(name));

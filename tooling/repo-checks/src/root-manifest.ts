@@ -4,7 +4,7 @@
  */
 import type { Manifest, Repository, Violation } from './repository.ts';
 
-/** The package that programs import. The root package.json stands in for this package when Smalti is installed from git. */
+/** The package that programs import. The root package.json stands in for this package when Smalti is published or installed from git. */
 const UMBRELLA_PACKAGE = 'smalti';
 
 export function checkRootManifest({ root, catalogs, packages }: Repository): Violation[] {
@@ -24,6 +24,10 @@ export function checkRootManifest({ root, catalogs, packages }: Repository): Vio
   for (const command of Object.keys(whole.bin ?? {})) {
     if (root.bin?.[command] === undefined)
       problems.push(`bin has no ${command}, which ${UMBRELLA_PACKAGE} has`);
+  }
+  for (const entry of Object.keys(whole.exports ?? {})) {
+    if (entry !== './internal' && !Object.keys(root.exports ?? {}).includes(entry))
+      problems.push(`exports has no ${entry}, which ${UMBRELLA_PACKAGE} has`);
   }
   for (const [name, version] of Object.entries(root.devDependencies ?? {})) {
     const common = catalog?.get(name) ?? version;

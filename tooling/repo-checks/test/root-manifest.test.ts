@@ -6,6 +6,7 @@ const root: Manifest = {
   name: 'smalti',
   version: '1.2.3',
   bin: { smalti: './dist/smalti/bin/smalti.js' },
+  exports: { './s3': './dist/esm/s3.js' },
   dependencies: { ws: '8.0.0' },
   devDependencies: { typescript: '7.0.0', turbo: '2.0.0' },
 };
@@ -14,6 +15,7 @@ const packages = [
     name: 'smalti',
     version: '1.2.3',
     bin: { smalti: './bin/smalti.js' },
+    exports: { './s3': './dist/s3.js', './internal': './dist/internal.js' },
     dependencies: { '@smalti/a': 'workspace:^' },
   },
   {
@@ -45,6 +47,7 @@ it('the root manifest lists what the bundled packages need from npm', () => {
   expect(problemsWith({ dependencies: {} })).toBe(missing);
   expect(problemsWith({ dependencies: { ws: '7.0.0' } })).toBe(missing.replace('undefined', '7.0.0'));
   expect(problemsWith({ version: '1.2.2' })).toBe('version is not that of smalti: 1.2.3');
+  expect(problemsWith({ exports: {} })).toBe('exports has no ./s3, which smalti has');
   expect(problemsWith({ bin: {} })).toBe('bin has no smalti, which smalti has');
   expect(problemsWith({ devDependencies: { typescript: '6.0.0' } })).toBe(
     'typescript is 6.0.0, and 7.0.0 in pnpm-workspace.yaml',

@@ -3,11 +3,12 @@
  * `dependencies` stay imports, as do the optional peer dependencies. The result must survive a second bundler, so it never calls `require` and
  * reads no file beside itself.
  */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { builtinModules } from 'node:module';
 import { dirname, join, relative } from 'node:path';
 import { build } from 'rolldown';
 import { esmExternalRequirePlugin } from 'rolldown/plugins';
+import { licensesOf } from './packing.js';
 
 const BUILT_IN = new RegExp(`^(node:.*|${builtinModules.join('|')})$`);
 
@@ -139,18 +140,4 @@ export async function bundle({ root, entries, command, alias }) {
     join(root, 'dist/LICENSES.txt'),
     licensesOf(esm.output.flatMap((chunk) => chunk.moduleIds ?? [])),
   );
-}
-
-/** Returns the license texts of the libraries that the modules belong to. @throws Error if a library has no license file. */
-function licensesOf(modules) {
-  const folders = modules.flatMap(
-    (id) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id.replaceAll('\\', '/')) ?? [],
-  );
-  const texts = [...new Set(folders)].map((folder) => {
-    const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
-    const file = readdirSync(folder).find((each) => /^licen[cs]e/i.test(each));
-    if (file === undefined) throw new Error(`${name} has no license file; list it in dependencies instead`);
-    return `${name} ${version} (${license})\n\n${readFileSync(join(folder, file), 'utf8').trim()}\n`;
-  });
-  return `The bundles in this folder include these libraries.\n\n${texts.sort().join('\n\n')}`;
 }

@@ -1,6 +1,6 @@
 /**
- * Builds this repository as a single package in `dist`, for installation from git. npm runs it as `prepare` and pnpm as `prepack`, on any
- * supported Node.js, with only the dependencies of the root package.json installed.
+ * Builds this repository as a single package in `dist`, which is published as `smalti`. For an installation from git, npm runs it as
+ * `prepare` and pnpm as `prepack`, on any supported Node.js, with only the dependencies of the root package.json installed.
  *
  * - `dist/esm` holds `smalti`, its packages and their libraries, bundled into a few chunks. Code behind a dynamic import has its own chunk.
  * - `dist/cjs` holds the same as CommonJS, without the command, for loaders such as Jest that cannot `require` an ES module.
@@ -10,6 +10,7 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { declarationsOf, readPublicDeclaration } from './packing.js';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 const packages = join(root, 'packages');
@@ -60,13 +61,7 @@ async function make() {
   for (const { folder } of parts.values()) {
     for (const file of filesIn(join(whole, folder))) if (!declared.has(file)) rmSync(file);
   }
-  // Only internal constructors refer to the types of protobufjs, which is bundled and therefore not installed.
-  for (const file of declared) {
-    writeFileSync(
-      file,
-      readFileSync(file, 'utf8').replace(/^import .*['"]protobufjs/gm, '// @ts-ignore\n$&'),
-    );
-  }
+  for (const file of declared) writeFileSync(file, readPublicDeclaration(file));
   cpSync(join(packages, 'smalti/types'), join(whole, 'smalti/types'), { recursive: true });
   // Deployments of released versions start the command by this path.
   mkdirSync(join(whole, 'smalti/bin'));
@@ -147,18 +142,6 @@ function link(file, entries) {
           .replace(/(import\("(?:\.\.\/)+[\w-]+\/)src\//g, '$1dist/'),
   );
   writeFileSync(file, linked.join('\n'));
-}
-
-/** Returns the given declaration files and all that they import, directly or indirectly. */
-function declarationsOf(files) {
-  const found = new Set(files);
-  for (const file of found) {
-    const code = readFileSync(file, 'utf8').replace(/\/\*[\s\S]*?\*\//g, '');
-    for (const [, path] of code.matchAll(/\b(?:from|import)\s*\(?\s*['"](\.[^'"]+)\.[jt]s['"]/g)) {
-      found.add(join(dirname(file), `${path}.d.ts`));
-    }
-  }
-  return found;
 }
 
 function filesIn(folder) {

@@ -2,7 +2,9 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { type Manifest, type Package, publishedPackages, readRepository } from '@smalti/repo-checks';
 import { buildQuietly } from './build-quietly.ts';
+import { publicManifest, stagePackages } from './release/stage.ts';
 import { root } from './turbo.ts';
 
 const USAGE = `usage: pnpm plugin-kit FOLDER [--KIND] [PACKAGE...]
@@ -14,30 +16,18 @@ const USAGE = `usage: pnpm plugin-kit FOLDER [--KIND] [PACKAGE...]
 /** The folder in the project that holds the tarballs. The project's package.json refers to them. */
 const TARBALL_FOLDER = 'smalti-packs';
 
-type VersionRanges = Readonly<Record<string, string>>;
-interface Manifest {
-  readonly name: string;
-  readonly version: string;
-  readonly dependencies?: VersionRanges;
-  readonly devDependencies?: VersionRanges;
-  readonly peerDependencies?: VersionRanges;
-}
-
 const readManifest = (file: string): Manifest => JSON.parse(readFileSync(file, 'utf8'));
-const PACKAGES = new Map(
-  globSync('packages/*/package.json', { cwd: root }).map((file) => {
-    const manifest = readManifest(join(root, file));
-    return [manifest.name, manifest];
-  }),
-);
+const repository = readRepository();
+const PACKAGES = new Map(publishedPackages(repository).map((each) => [each.manifest.name, each]));
 
 /**
  * Returns the named packages of this repository, and their dependencies within it, because npm cannot fetch any of these from a
  * registry.
  */
-function withDependencies(names: readonly string[]): Manifest[] {
+function withDependencies(names: readonly string[]): Package[] {
   const found = new Set(names.flatMap((name) => PACKAGES.get(name) ?? []));
-  for (const { dependencies, peerDependencies } of found) {
+  for (const each of found) {
+    const { dependencies, peerDependencies } = publicManifest(repository, each);
     for (const name of Object.keys({ ...dependencies, ...peerDependencies })) {
       const needed = PACKAGES.get(name);
       if (needed !== undefined) found.add(needed);
@@ -46,31 +36,38 @@ function withDependencies(names: readonly string[]): Manifest[] {
   return [...found];
 }
 
-/** On Windows, npm and pnpm are batch files, which need a shell. */
-function run(command: 'npm' | 'pnpm', args: readonly string[], cwd: string): void {
+/** On Windows, npm is a batch file, which needs a shell. */
+function runNpm(args: readonly string[], cwd: string): void {
   const shell = process.platform === 'win32';
-  execFileSync(command, shell ? args.map((arg) => `"${arg}"`) : args, { cwd, shell, stdio: 'pipe' });
+  execFileSync('npm', shell ? args.map((arg) => `"${arg}"`) : args, { cwd, shell, stdio: 'pipe' });
+}
+
+/** Packs the packages as they are published, into an otherwise empty folder. */
+async function pack(packages: Package[], to: string): Promise<void> {
+  rmSync(to, { recursive: true, force: true });
+  const staging = join(to, 'staging');
+  const folders = await stagePackages(root, repository, staging, packages);
+  runNpm(['pack', '--loglevel=error', '--pack-destination', to, ...folders], to);
+  rmSync(staging, { recursive: true });
 }
 
 /**
  * Installs the packages, and reinstalls the Smalti packages that the project already has. A second run therefore installs the current
  * build.
  */
-function install(folder: string, names: readonly string[]): readonly Manifest[] {
+async function install(folder: string, names: readonly string[]): Promise<readonly Package[]> {
   const file = join(folder, 'package.json');
   const before = readManifest(file);
   const packages = withDependencies([
     ...names,
     ...Object.keys({ ...before.dependencies, ...before.devDependencies }),
   ]);
-  rmSync(join(folder, TARBALL_FOLDER), { recursive: true, force: true });
-  const filters = packages.map(({ name }) => `--filter=./packages/${name.replace('@smalti/', '')}`);
-  run('pnpm', ['-r', ...filters, 'pack', '--pack-destination', join(folder, TARBALL_FOLDER)], root);
+  await pack(packages, join(folder, TARBALL_FOLDER));
   const tarballs = globSync('*.tgz', { cwd: join(folder, TARBALL_FOLDER) }).map(
     (name) => `./${TARBALL_FOLDER}/${name}`,
   );
   const isPlugin = before.peerDependencies?.['@smalti/core'] !== undefined;
-  run('npm', ['install', isPlugin ? '--save-dev' : '--save-prod', ...tarballs], folder);
+  runNpm(['install', isPlugin ? '--save-dev' : '--save-prod', ...tarballs], folder);
   // npm has just replaced the version ranges with tarball paths. Restore the ranges, because a plugin is published with them.
   const { dependencies, peerDependencies } = before;
   if (isPlugin)
@@ -97,7 +94,8 @@ async function main(args: readonly string[]): Promise<void> {
   mkdirSync(folder, { recursive: true });
   if (!existsSync(join(folder, 'package.json')))
     writeFileSync(join(folder, 'package.json'), '{ "private": true, "type": "module" }\n');
-  const { length } = install(folder, ['smalti', ...names]);
+  // Every plugin that the project installs later needs `core` as a peer.
+  const { length } = await install(folder, ['smalti', '@smalti/core', ...names]);
   console.log(
     `installed ${length} packages of Smalti in ${folder}${kinds.length > 0 ? '; run "npm test" there' : ''}`,
   );

@@ -149,7 +149,7 @@ async function install(): Promise<void> {
   const kit = (...args: string[]) => machine.run('pnpm', ['plugin-kit', ...args], process.env, root);
   await kit(plugin, '--state-sync');
   await machine.run('npm', ['pack', '--pack-destination', machine.directory], process.env, plugin);
-  await kit(app, '@smalti/storage-sqlite', '@smalti/sync-kit');
+  await kit(app, '@smalti/cli', '@smalti/server', '@smalti/storage-sqlite', '@smalti/sync-kit');
   await machine.run('npm', ['install', '../my-sync-0.1.0.tgz'], machine.env, app);
   copyFileSync(join(root, 'apps', 'node-cluster', 'src', 'main.ts'), join(app, 'cluster.ts'));
   const files = {

@@ -4,9 +4,9 @@ import {
   existsSync,
   mkdirSync,
   mkdtempSync,
-  readdirSync,
   readFileSync,
   realpathSync,
+  renameSync,
   rmSync,
   symlinkSync,
   unlinkSync,
@@ -15,9 +15,18 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { freePort } from '@smalti/config/free-port';
-import { type Example, extractExamples, readComments, readDocuments, TSC } from '@smalti/repo-checks';
+import {
+  type Example,
+  extractExamples,
+  publishedPackages,
+  readComments,
+  readDocuments,
+  readRepository,
+  TSC,
+} from '@smalti/repo-checks';
 import { buildSync } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { stagePackages } from '../src/release/stage.ts';
 import { bundleApp, installInto } from '../src/runtimes/bundles.ts';
 import { root } from '../src/turbo.ts';
 
@@ -78,29 +87,21 @@ it('type-checks under node16, both imported and required', () => {
   expect(run(project, join(root, 'node_modules/typescript/bin/tsc'), ...options, 'a.cts', 'b.mts')).toBe('');
 });
 
-/** Installs the separate packages as pnpm does: they can import each other, but the project can import only `smalti`. */
-function installSeparately(into: string): void {
-  const store = join(into, PNPM_STORE);
-  for (const folder of readdirSync(join(root, 'packages'))) {
-    const target = join(store, folder.includes('smalti') ? '' : '@smalti', folder);
-    for (const name of ['package.json', 'dist', 'types']) {
-      const source = join(root, 'packages', folder, name);
-      if (existsSync(source)) cpSync(source, join(target, name), { recursive: true });
-    }
-  }
-  symlinkSync(join(store, 'smalti'), join(into, 'node_modules/smalti'), 'junction');
+/** Puts the separate packages where they can import each other, but the project cannot import them. */
+async function installSeparately(into: string): Promise<void> {
+  const [store, repository] = [join(into, PNPM_STORE), readRepository()];
+  const separate = publishedPackages(repository).filter(({ manifest }) => manifest.name !== 'smalti');
+  await stagePackages(root, repository, join(store, '@smalti'), separate);
+  renameSync(join(store, '@smalti/create-smalti-plugin'), join(store, 'create-smalti-plugin'));
 }
 
-describe.each([
-  ['bundled', installInto],
-  ['separate', installSeparately],
-])('with %s packages and the settings of tsc --init', { timeout: 180_000 }, (layout, install) => {
-  const typed = join(home, layout);
+describe('with the settings of tsc --init', { timeout: 180_000 }, () => {
+  const typed = join(home, 'typed');
   const examples = [...readDocuments(root), ...readComments(root)].flatMap(extractExamples);
   const needsPackages = ({ code }: Example) => /'(@smalti\/|create-smalti-plugin)/.test(code);
 
   beforeAll(() => {
-    install(typed);
+    installInto(typed);
     for (const folder of ['packages/smalti', 'tooling/repo-checks', 'apps/seats', 'apps/web-service'])
       installLibraries(folder, typed);
     writeFileSync(join(typed, 'package.json'), '{"type":"module"}');
@@ -135,21 +136,19 @@ describe.each([
     expect(compile(...examples.filter((each) => !needsPackages(each)).map(writeExample))).toBe('');
   });
 
-  it.runIf(layout === 'separate')(
-    'compiles the other examples, once their packages are installed',
-    ({ onTestFinished }) => {
-      for (const name of ['@smalti', 'create-smalti-plugin']) {
-        symlinkSync(join(typed, PNPM_STORE, name), join(typed, 'node_modules', name), 'junction');
-        onTestFinished(() => unlinkSync(join(typed, 'node_modules', name)));
-      }
-      installLibraries('tooling/docs-examples', typed);
-      const paths = ['src', 'test/library.test.ts', 'test/local-transport.test.ts'].map(
-        (each) => `tooling/docs-examples/${each}`,
-      );
-      for (const path of paths) cpSync(join(root, path), join(typed, path), { recursive: true });
-      expect(compile(...paths, ...examples.filter(needsPackages).map(writeExample))).toBe('');
-    },
-  );
+  it('compiles the other examples, once their packages are installed', async ({ onTestFinished }) => {
+    await installSeparately(typed);
+    for (const name of ['@smalti', 'create-smalti-plugin']) {
+      symlinkSync(join(typed, PNPM_STORE, name), join(typed, 'node_modules', name), 'junction');
+      onTestFinished(() => unlinkSync(join(typed, 'node_modules', name)));
+    }
+    installLibraries('tooling/docs-examples', typed);
+    const paths = ['src', 'test/library.test.ts', 'test/local-transport.test.ts'].map(
+      (each) => `tooling/docs-examples/${each}`,
+    );
+    for (const path of paths) cpSync(join(root, path), join(typed, path), { recursive: true });
+    expect(compile(...paths, ...examples.filter(needsPackages).map(writeExample))).toBe('');
+  });
 
   it('compiles the apps, and exports of every kind of value', () => {
     const paths = [

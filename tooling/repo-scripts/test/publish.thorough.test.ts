@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { FreshMachine } from '../src/machine.ts';
 import { LocalRegistry } from '../src/release/local-registry.ts';
-import { packFolders } from '../src/release/pack.ts';
-import { findUnpublished, publish } from '../src/release/publish.ts';
+import { packFolders, publishTo } from '../src/release/pack.ts';
+import { completeRelease, findUnpublished, publish } from '../src/release/publish.ts';
 
-it('publishes only the versions that the registry lacks, and no development version', async () => {
+it('publishes only the versions that the registry lacks', async () => {
   using machine = new FreshMachine('publish');
   await using registry = await LocalRegistry.start('http://127.0.0.1:1/', () => true);
   const settings = join(machine.directory, 'npmrc');
@@ -32,7 +32,6 @@ it('publishes only the versions that the registry lacks, and no development vers
   vi.stubEnv('TMPDIR', machine.directory);
   onTestFinished(() => void vi.unstubAllEnvs());
 
-  expect(await findUnpublished([a, { ...b, version: '1.0.0-dev' }], env)).toEqual([]);
   await publish([a], tarballs, false, env);
   expect(await findUnpublished([a, b], env)).toEqual([b]);
   await publish([b], tarballs, false, env);
@@ -42,3 +41,29 @@ it('publishes only the versions that the registry lacks, and no development vers
   const unreachable = { ...env, npm_config_registry: 'http://127.0.0.1:1/', npm_config_fetch_retries: '0' };
   await expect(findUnpublished([a], unreachable)).rejects.toThrow('ECONNREFUSED');
 });
+
+it('a second run tags what the first has published, and no run releases a development version', async () => {
+  using machine = new FreshMachine('tag');
+  await using registry = await LocalRegistry.start('http://127.0.0.1:1/', () => true);
+  const release = { name: 'own-a', version: '1.0.0' };
+  const checkout = join(machine.directory, 'checkout');
+  for (const folder of ['a', '.changeset']) mkdirSync(join(checkout, folder), { recursive: true });
+  writeFileSync(join(checkout, 'a/package.json'), JSON.stringify(release));
+  writeFileSync(join(checkout, '.changeset/config.json'), '{}');
+  writeFileSync(join(checkout, 'pnpm-workspace.yaml'), 'packages: [a]');
+  const env = { ...machine.env, npm_config_registry: registry.url };
+  const git = (...args: string[]) => machine.runSync('git', args, env, checkout);
+  git('init');
+  git('config', 'user.email', 'ada@example.com');
+  git('config', 'user.name', '');
+  git('-c', 'user.name=Ada', 'commit', '--allow-empty', '--message=release');
+  const upload = vi.fn(async () => void (await publishTo(registry, machine, checkout, env)));
+
+  await completeRelease([release, { name: 'own-b', version: '1.0.0-dev' }], checkout, env, upload);
+  expect(upload).not.toHaveBeenCalled();
+  await expect(completeRelease([release], checkout, env, upload)).rejects.toThrow('own-a@1.0.0 is missing');
+  git('config', 'user.name', 'Ada');
+  await completeRelease([release], checkout, env, upload);
+  expect(git('tag')).toBe('own-a@1.0.0');
+  expect(upload).toHaveBeenCalledOnce();
+}, 180_000);

@@ -1,19 +1,41 @@
-import { type Manifest, publishedPackages, readRepository } from '@smalti/repo-checks';
+import { publishedPackages, readRepository } from '@smalti/repo-checks';
 import { expect, it } from 'vitest';
+import { coreRangeOf, OLDEST_CORE } from '../src/release/oldest-core.ts';
 import { findProvenanceProblem, withWorkflowUrl } from '../src/release/publish.ts';
 import { publicManifest } from '../src/release/stage.ts';
 
 const repository = readRepository();
+const manifestOf = (name: string) =>
+  publishedPackages(repository)
+    .map((each) => publicManifest(repository, each))
+    .find((each) => each.name === name);
 const WORKFLOW = { GITHUB_SERVER_URL: 'https://example.com', GITHUB_REPOSITORY: 'owner/name' };
 
 it('packages are published with versions and ranges that every package manager understands', () => {
   const ranges = publishedPackages(repository).flatMap((each) => {
-    const { dependencies, peerDependencies } = publicManifest(repository, each) as Manifest;
+    const { dependencies, peerDependencies } = publicManifest(repository, each);
     return Object.values({ ...dependencies, ...peerDependencies });
   });
   const core = repository.packages.find(({ folder }) => folder === 'packages/core')?.manifest.version;
-  expect(ranges).toEqual(expect.arrayContaining(['^1.4.0', core, `^${core}`]));
+  expect(ranges).toEqual(expect.arrayContaining(['^1.4.0', core]));
   expect(ranges.filter((range) => !/^\^?\d+\.\d+\.\d+(-dev)?$/.test(range))).toEqual([]);
+});
+
+it('smalti is published with the entry points and dependencies of the bundle', () => {
+  const { bin, exports, imports, peerDependencies } = repository.root;
+  expect(manifestOf('smalti')).toEqual(
+    expect.objectContaining({ bin, exports, imports, peerDependencies, dependencies: {} }),
+  );
+});
+
+it('raft brings its own core, and a plugin accepts an older one', () => {
+  expect(manifestOf('@smalti/raft')?.dependencies?.['@smalti/core']).toBe(
+    manifestOf('@smalti/core')?.version,
+  );
+  const wal = '@smalti/storage-wal';
+  expect(manifestOf(wal)?.peerDependencies).toEqual({ '@smalti/core': `^${OLDEST_CORE[wal]}` });
+  expect(coreRangeOf('@smalti/storage-chunks', '0.1.5')).toBe('^0.1.5');
+  expect(coreRangeOf(wal, '0.1.100')).toBe(`^${OLDEST_CORE[wal]}`);
 });
 
 it('packages name the repository of the workflow that publishes them', () => {

@@ -1,8 +1,10 @@
-/** Publishes packed packages to the registry that npm's settings name. */
-import { execFile } from 'node:child_process';
+/** Publishes packed packages to the registry that npm's settings name, and tags their versions. */
+import { execFile, execFileSync, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Manifest, Repository } from '@smalti/repo-checks';
+import { root } from '../turbo.ts';
 
 type Release = Pick<Manifest, 'name' | 'version'>;
 
@@ -10,25 +12,48 @@ type Release = Pick<Manifest, 'name' | 'version'>;
  * npm takes this package as its project. The root's `devEngines` and workspaces are meant for pnpm, and in the temporary folder another
  * user could leave an `.npmrc` that names another registry.
  */
-const npm = (args: readonly string[], env: NodeJS.ProcessEnv) =>
-  promisify(execFile)('npm', [...args, '--workspaces=false'], {
-    cwd: import.meta.dirname,
-    env,
-    encoding: 'utf8',
-  });
+const NPM_PROJECT = import.meta.dirname;
+
+const CHANGESET = join(root, 'node_modules/@changesets/cli/bin.js');
 
 /**
- * Returns the packages whose version the registry lacks, so that an interrupted release can be repeated. It returns none while any package
- * has a development version, because the others may then have unreleased changes too.
+ * Has `publishMissing` publish the versions that the registry lacks, and then tags all versions in `checkout`, so that a second run completes
+ * an interrupted release. It does nothing while any package has a development version, because the others may then have unreleased changes too.
  */
+export async function completeRelease(
+  packages: readonly Release[],
+  checkout: string,
+  env: NodeJS.ProcessEnv,
+  publishMissing: (missing: readonly Release[]) => Promise<void>,
+): Promise<void> {
+  if (packages.some(({ version }) => String(version).endsWith('-dev'))) {
+    console.log('there is nothing to publish: the packages have development versions');
+    return;
+  }
+  const missing = await findUnpublished(packages, env);
+  if (missing.length > 0) await publishMissing(missing);
+  else console.log('there is nothing to publish: npm has these versions');
+  // Changesets reports new tags to its GitHub action. It ignores a failure of git, so its exit code proves nothing.
+  spawnSync(process.execPath, [CHANGESET, 'git-tag'], { cwd: checkout, env, stdio: 'inherit' });
+  const tags = execFileSync('git', ['tag'], { cwd: checkout, env, encoding: 'utf8' }).split('\n');
+  const untagged = packages
+    .map(({ name, version }) => `${name}@${version}`)
+    .find((tag) => !tags.includes(tag));
+  if (untagged !== undefined)
+    throw new Error(
+      `the packages are published, but the tag ${untagged} is missing; check git's user.name and user.email, run "git fetch --tags", and run this command again`,
+    );
+}
+
+/** Returns the packages whose version the registry lacks. */
 export async function findUnpublished(
   packages: readonly Release[],
   env: NodeJS.ProcessEnv,
 ): Promise<Release[]> {
-  if (packages.some(({ version }) => String(version).endsWith('-dev'))) return [];
   const unpublished: Release[] = [];
   for (const each of packages) {
-    const { stdout } = await npm(['view', `${each.name}@${each.version}`, 'version'], env).catch((error) => {
+    const args = ['view', `${each.name}@${each.version}`, 'version', '--workspaces=false'];
+    const { stdout } = await promisify(execFile)('npm', args, { cwd: NPM_PROJECT, env }).catch((error) => {
       if (/\bE404\b/.test(error.stderr)) return { stdout: '' };
       throw error;
     });
@@ -53,7 +78,7 @@ export function findProvenanceProblem(env: NodeJS.ProcessEnv): string | null {
   return `cannot publish with provenance: ${missing} is not set; publish from GitHub Actions with the permission "id-token: write", or pass --no-provenance`;
 }
 
-/** Publishes the tarballs of these packages from `folder`. */
+/** Publishes the tarballs of these packages from `folder`. npm gets the terminal, so that it can ask for a second factor. */
 export async function publish(
   packages: readonly Release[],
   folder: string,
@@ -62,7 +87,18 @@ export async function publish(
 ): Promise<void> {
   for (const { name, version } of packages) {
     const tarball = join(folder, `${name.replace('@', '').replace('/', '-')}-${version}.tgz`);
-    await npm(['publish', tarball, `--provenance=${hasProvenance}`], env);
+    const args = [
+      'publish',
+      tarball,
+      `--provenance=${hasProvenance}`,
+      '--workspaces=false',
+      '--loglevel=warn',
+    ];
+    const [code] = await once(spawn('npm', args, { cwd: NPM_PROJECT, env, stdio: 'inherit' }), 'close');
+    if (code !== 0)
+      throw new Error(
+        `npm did not publish ${name}@${version}; fix the cause above, and run this command again. The first version of a package is published from a terminal: see docs/internals/releasing.md`,
+      );
     console.log(`published ${name}@${version} ${hasProvenance ? 'with' : 'without'} provenance`);
   }
 }

@@ -1,24 +1,48 @@
 /** Stages packages for publishing, with resolved dependency versions, the repository URL, the license and their documents. */
+import { execFile } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
+import { promisify } from 'node:util';
 import { type Manifest, type Package, publishedPackages, type Repository } from '@smalti/repo-checks';
 import { collectDocuments, type Links } from './documents.ts';
+import { coreRangeOf } from './oldest-core.ts';
+import { INCLUDED_LIBRARY, writePackageCode } from './package-code.ts';
 
 /** The manifest fields that are irrelevant to users of a package. */
 const DEV_ONLY_FIELDS = ['scripts', 'devDependencies'];
 const DEPENDENCY_FIELDS = ['dependencies', 'peerDependencies', 'optionalDependencies'] as const;
 
-/** Stages each published package in a subfolder of `to`, and returns those folders. */
-export function stagePackages(root: string, repository: Repository, to: string): readonly string[] {
-  const published = publishedPackages(repository);
-  return published.map((each) => {
-    const folder = join(to, each.folder.split('/')[1] ?? '');
-    mkdirSync(folder, { recursive: true });
-    for (const name of filesOf(each))
-      cpSync(join(root, each.folder, name), join(folder, name), { recursive: true });
+/** The package that is published as one bundle, exactly as an installation from git builds it. */
+const BUNDLE = 'smalti';
+/** The bundle takes these fields from the root package.json. */
+const BUNDLE_FIELDS = [
+  'bin',
+  'exports',
+  'imports',
+  'sideEffects',
+  'peerDependenciesMeta',
+  ...DEPENDENCY_FIELDS,
+];
+
+/** Stages each of the packages in a subfolder of `to`, and returns those folders. The packages must have been built. */
+export async function stagePackages(
+  root: string,
+  repository: Repository,
+  to: string,
+  packages = publishedPackages(repository),
+): Promise<readonly string[]> {
+  const folders: string[] = [];
+  for (const each of packages) {
+    const [from, folder] = [join(root, each.folder), join(to, basename(each.folder))];
+    if (each.manifest.name === BUNDLE) {
+      await promisify(execFile)(process.execPath, [join(root, 'tooling/repo-scripts/src/one-package.js')]);
+      cpSync(join(root, 'dist'), join(folder, 'dist'), { recursive: true });
+    } else await writePackageCode(each.manifest, from, folder);
+    for (const name of [...filesOf(each), 'CHANGELOG.md']) {
+      if (name !== 'dist' && existsSync(join(from, name)))
+        cpSync(join(from, name), join(folder, name), { recursive: true });
+    }
     cpSync(join(root, 'LICENSE'), join(folder, 'LICENSE'));
-    const changes = join(root, each.folder, 'CHANGELOG.md');
-    if (existsSync(changes)) cpSync(changes, join(folder, 'CHANGELOG.md'));
     for (const [path, text] of collectDocuments(
       each.folder,
       isShipped(root, each),
@@ -27,33 +51,39 @@ export function stagePackages(root: string, repository: Repository, to: string):
       mkdirSync(dirname(join(folder, path)), { recursive: true });
       writeFileSync(join(folder, path), text);
     }
-    const manifest = {
-      ...publicManifest(repository, each),
-      files: [...filesOf(each), 'docs', 'CHANGELOG.md'],
-    };
-    writeFileSync(join(folder, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
-    return folder;
-  });
+    writeFileSync(
+      join(folder, 'package.json'),
+      `${JSON.stringify(publicManifest(repository, each), null, 2)}\n`,
+    );
+    folders.push(folder);
+  }
+  return folders;
 }
 
 /** Builds the manifest that is published. */
-export function publicManifest(
-  { root, catalogs, packages }: Repository,
-  { folder, manifest }: Package,
-): object {
-  const versions = new Map(packages.map((each) => [each.manifest.name, each.manifest.version]));
+export function publicManifest({ root, catalogs, packages }: Repository, each: Package): Manifest {
+  const fromRoot = each.manifest.name === BUNDLE ? BUNDLE_FIELDS.map((field) => [field, root[field]]) : [];
+  const manifest: Manifest = { ...each.manifest, ...Object.fromEntries(fromRoot) };
+  const versions = new Map(packages.map(({ manifest: { name, version } }) => [name, String(version)]));
   const rangeOf = (name: string, range: string): string => {
     if (range.startsWith('catalog:')) return requireVersion(name, catalogs.get(range)?.get(name));
-    if (range === 'workspace:*') return requireVersion(name, versions.get(name));
-    return range.startsWith('workspace:') ? `^${requireVersion(name, versions.get(name))}` : range;
+    if (!range.startsWith('workspace:')) return range;
+    const version = requireVersion(name, versions.get(name));
+    if (range === 'workspace:*') return version;
+    return name === '@smalti/core' ? coreRangeOf(manifest.name, version) : `^${version}`;
   };
-  const resolved = DEPENDENCY_FIELDS.flatMap((field) => {
-    const ranges = Object.entries((manifest[field] ?? {}) as Record<string, string>);
-    if (ranges.length === 0) return [];
-    return [[field, Object.fromEntries(ranges.map(([name, range]) => [name, rangeOf(name, range)]))]];
+  const resolved = DEPENDENCY_FIELDS.filter((field) => manifest[field] !== undefined).map((field) => {
+    const ranges = Object.entries(manifest[field] as Record<string, string>)
+      .filter(([name]) => name !== INCLUDED_LIBRARY)
+      .map(([name, range]) => [name, rangeOf(name, range)]);
+    return [field, Object.fromEntries(ranges)];
   });
   const own = Object.entries(manifest).filter(([field]) => !DEV_ONLY_FIELDS.includes(field));
-  return { ...Object.fromEntries([...own, ...resolved]), ...urlFields(root, folder) };
+  return {
+    ...Object.fromEntries([...own, ...resolved]),
+    files: [...filesOf(each), 'docs', 'CHANGELOG.md'],
+    ...urlFields(root, each.folder),
+  };
 }
 
 /** Returns the package's URL fields, if the repository has a URL. */
@@ -92,7 +122,7 @@ export function isShipped(root: string, each: Package): (path: string) => boolea
 }
 
 function filesOf({ manifest }: Package): readonly string[] {
-  return manifest.files as readonly string[];
+  return manifest.name === BUNDLE ? ['dist'] : (manifest.files as readonly string[]);
 }
 
 function requireVersion<T>(name: string, value: T | undefined): T {

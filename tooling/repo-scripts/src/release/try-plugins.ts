@@ -40,7 +40,11 @@ export async function tryPlugins(
 }
 
 /** Returns the number of cases in the plugin's suite. */
-async function tryPlugin(machine: FreshMachine, env: NodeJS.ProcessEnv, folder: string): Promise<string> {
+export async function tryPlugin(
+  machine: FreshMachine,
+  env: NodeJS.ProcessEnv,
+  folder: string,
+): Promise<string> {
   await machine.run('npm', ['install', '--silent'], env, folder);
   const output = await machine.run('npm', ['test'], env, folder);
   await machine.run('npm', ['run', 'build'], env, folder);

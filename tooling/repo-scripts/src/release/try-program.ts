@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePorts } from '@smalti/config/free-port';
+import { root } from '../turbo.ts';
 
 /** At the lowest priority on a busy machine, three processes take minutes to start. */
 const TIMEOUT_MS = 900_000;
@@ -10,13 +11,13 @@ const CLOSE_STATEMENT = 'await smalti.close();';
 const ADDRESS = /\d+(?:\.\d+){3}:\d+/g;
 
 /**
- * Runs the program from the README of the installed `smalti` package, changing only its addresses. It starts one process for each machine
+ * Runs the program from the README of the `smalti` package, changing only its addresses. It starts one process for each machine
  * that the program lists. @throws Error with the output of the processes if one does not read back what it wrote.
  *
  * @param project the folder in which the package is installed.
  */
 export async function tryProgram(project: string, env: NodeJS.ProcessEnv): Promise<void> {
-  const readme = readFileSync(join(project, 'node_modules', 'smalti', 'README.md'), 'utf8');
+  const readme = readFileSync(join(root, 'packages/smalti/README.md'), 'utf8');
   const blocks = [...readme.matchAll(/^```ts(?: run)?\n(.*?)^```$/gms)].map(([, code = '']) => code);
   const program = blocks.find((code) => code.includes("from 'smalti'"));
   if (program === undefined) throw new Error('the README of smalti shows no program');
