@@ -3,7 +3,7 @@
  * compiled modules are joined into a few chunks. Source maps and declaration maps lead to the package's `src`.
  */
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, isAbsolute, join, relative } from 'node:path';
+import { basename, dirname, isAbsolute, join, relative } from 'node:path';
 import type { Manifest } from '@smalti/repo-checks';
 import { build, type Plugin } from 'rolldown';
 import { declarationsOf, licensesOf, readPublicDeclaration } from '../packing.js';
@@ -72,6 +72,8 @@ async function bundleModules(dist: string, entries: readonly string[]) {
       entryFileNames: '[name]',
       chunkFileNames: 'chunks/[name].js',
       comments: { legal: false, jsdoc: false, annotation: true },
+      // Programs load most entry points of core, which would otherwise share some twenty small chunks.
+      codeSplitting: basename(dirname(dist)) !== 'core' || { groups: [{ name: 'shared', minShareCount: 2 }] },
       keepNames: true,
       minifyInternalExports: false,
       sourcemap: true,
