@@ -36,11 +36,11 @@ class Receiver {
 }
 
 it.each([
-  { mbit: 10, isHostBusy: false, plainMb: 0.125 },
-  { mbit: 100, isHostBusy: false, plainMb: 0.75 },
+  { mbit: 10, isHostBusy: false, plainMb: 0.25 },
+  { mbit: 100, isHostBusy: false, plainMb: 0.875 },
   { mbit: 1000, isHostBusy: false, plainMb: 90 },
-  { mbit: 10, isHostBusy: true, plainMb: 0.375 },
-  { mbit: 100, isHostBusy: true, plainMb: 6.75 },
+  { mbit: 10, isHostBusy: true, plainMb: 0.5 },
+  { mbit: 100, isHostBusy: true, plainMb: 6.875 },
   { mbit: 1000, isHostBusy: true, plainMb: 90 },
 ])(
   'takes $plainMb of 90 MB plain at $mbit Mbit/s (busy host: $isHostBusy)',
@@ -50,6 +50,13 @@ it.each([
     expect(receiver.receive(90, mbit)).toBe(plainMb);
   },
 );
+
+it('ignores one early pause of a provider', () => {
+  const receiver = new Receiver();
+  receiver.receive(0.5, 1000);
+  receiver.wait(300);
+  expect(receiver.receive(90, 1000)).toBe(90);
+});
 
 it('does not count the wait before the first large message', () => {
   const receiver = new Receiver();
@@ -73,5 +80,5 @@ it('tolerates a pause on a fast link, but notices that the link has become slow'
   receiver.receive(900, 1000);
   receiver.wait(400);
   expect(receiver.receive(90, 1000)).toBe(90);
-  expect(receiver.receive(90, 10)).toBeLessThan(1);
+  expect(receiver.receive(90, 10)).toBeLessThanOrEqual(1);
 });

@@ -209,7 +209,7 @@ it('the sync port hides an ended session, and exposes the current log', () => {
   const { driver, log } = createLaggingFollower();
   const options = {
     log,
-    machine: { views: null },
+    machine: { views: null, inner: {} },
     identity: {},
     timing: {},
     transport: {},

@@ -39,6 +39,8 @@ class TimeCredit {
  */
 export class CompressionDemand {
   #isWanted = true;
+  /** One early pause of a provider would start compression for good, because a busy receiver then never gets bytes fast enough. */
+  #mayIgnorePause = true;
   readonly #now: () => number;
   readonly #idleMs: () => number;
   /** Null until the transfer begins. */
@@ -66,9 +68,13 @@ export class CompressionDemand {
       else this.#demand();
       return;
     }
+    const balances = this.#credits.map(({ ms }) => ms);
     for (const credit of this.#credits) credit.add(wireBytes);
     const creditMs = Math.min(...this.#credits.map(({ ms }) => ms));
-    if (creditMs < 0) this.#demand();
+    if (creditMs < 0 && this.#mayIgnorePause) {
+      this.#mayIgnorePause = false;
+      for (const [i, credit] of this.#credits.entries()) credit.ms = balances[i] as number;
+    } else if (creditMs < 0) this.#demand();
     else if (creditMs >= MIN_PLAIN_CREDIT_MS) this.#isWanted = false;
   }
 
