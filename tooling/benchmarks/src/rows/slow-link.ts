@@ -83,7 +83,9 @@ function contender(
           worker.send(task);
           const measured = await worker.next<Measured>();
           lines.set(line, measured);
-          if (measured.value > MAX_REPEATED_MS) dueTasks.delete(line);
+          // etcd keeps each update as a revision, so further rounds would give it ever more to send.
+          const growsState = system === 'etcd' && task.absence !== undefined;
+          if (growsState || measured.value > MAX_REPEATED_MS) dueTasks.delete(line);
         }
       } catch (error) {
         await close();
@@ -125,7 +127,7 @@ export function returnRow(builds: readonly Build[]): Row {
       'Catch-up of a member that has missed 20,000 scattered updates of 900 MB of JSON, timed from process start',
     unit: 'ms',
     each: 'item',
-    slow: true,
+    timeoutMs: 7_200_000,
     isSequential: true,
     lines: [...RETURNS.tasks.keys()],
     contenders: [

@@ -83,10 +83,12 @@ async function openFilled(open: (options: ShopOptions, directory: string) => Pro
 async function timeJoin({ members }: Shop, { mbitPerSecond }: LinkTask): Promise<Measured> {
   await members.announceJoiner();
   const measured = await withRate(mbitPerSecond, () => timeCatchUp(members, () => members.join(), itemCount));
+  const { strategy } = members;
   await members.removeJoiner();
   const providersMs = (measured.more?.[PROVIDERS_CPU] ?? Number.NaN) * 1_000;
   return {
     ...measured,
+    strategy,
     more: { ...measured.more, "providers' ms / MB of JSON": providersMs / (SHOP_MEGABYTES * share) },
   };
 }

@@ -209,7 +209,7 @@ export class SmaltiMembers implements Members {
   /** Requests a checkpoint until one is agreed, however long that takes for a large state. */
   async takeCheckpoint(): Promise<void> {
     const take = () => this.requestCheckpoint(`?timeout=${WAIT_TIMEOUT_MS}`).then(() => true);
-    await until('a checkpoint is taken', take, 500);
+    await until('a checkpoint is taken', take, 500, WAIT_TIMEOUT_MS);
   }
 
   async checkpoint(): Promise<void> {
