@@ -124,7 +124,12 @@ export type {
   ProcessSettings,
   StartSettings,
 } from './settings/settings.ts';
-export { CONFIG_MODULE, INCLUDES_TRANSPORT, SettingsSource } from './settings/settings-source.ts';
+export {
+  CONFIG_MODULE,
+  INCLUDES_TRANSPORT,
+  isTransportPlugin,
+  SettingsSource,
+} from './settings/settings-source.ts';
 export { showCommand } from './settings/shell-quoting.ts';
 export { decodeText } from './settings/text-encoding.ts';
 export {

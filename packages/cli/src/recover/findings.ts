@@ -67,7 +67,7 @@ export function showFindings(findings: Findings): string {
       uncertain === 0 ? 'nothing' : `${describeEntries(uncertain, index)}: ${UNCERTAIN_COMMIT_TEXT}`,
     ],
     ['members', members.join(', ')],
-    ['running', running.length === 0 ? 'no member responds at its last known address' : running.join(', ')],
+    ['running', running.length === 0 ? NONE_RUNNING_TEXT : running.join(', ')],
   ];
   const lines = facts.map(([name = '', text = '']) => `  ${name.padEnd(12)}${text}\n`).join('');
   const before =
@@ -78,6 +78,8 @@ export function showFindings(findings: Findings): string {
   return `${directory}: data of ${id} in cluster ${cluster}\n${lines}${before}What may be lost:\n${losses.join('')}${SURVIVOR_CHOICE_ADVICE}`;
 }
 
+const NONE_RUNNING_TEXT =
+  'no member responds at its last known address (a member with a transport plugin cannot be detected)';
 const UNCERTAIN_COMMIT_TEXT =
   'may or may not have been committed. The new cluster applies them, even if a client received an error';
 const SURVIVOR_CHOICE_ADVICE =

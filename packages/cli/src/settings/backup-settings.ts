@@ -6,6 +6,7 @@ import {
   checks,
   type Flags,
   INCLUDES_TRANSPORT,
+  isTransportPlugin,
   isWildcard,
   PORTLESS_ID,
   readFlag,
@@ -258,7 +259,7 @@ function parseLocation(flags: Flags): NewNodeLocation {
 
 function parseAddresses(flags: Flags): Pick<NewNodeLocation, 'listen' | 'address'> {
   const advice = 'set the address at which peers will reach the new node, such as 127.0.0.1:9001';
-  const hasPlugin = flags[INCLUDES_TRANSPORT] || pickNodeConfig(flags).plugins?.transport;
+  const hasPlugin = flags[INCLUDES_TRANSPORT] || isTransportPlugin(pickNodeConfig(flags).plugins?.transport);
   const check = hasPlugin ? checks.pluginAddress : checks.dialAddress;
   const listen = required(flags, 'listen', check, advice);
   const address = readFlag(flags, 'advertise', check, listen);

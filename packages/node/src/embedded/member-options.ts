@@ -53,7 +53,7 @@ export function memberSettings(
   const address = common.advertise ?? listen;
   if (damage !== undefined && !discovers && isWildcard(address)) throw damage;
   const ownId = common.id ?? stored ?? (discovers && isWildcard(address) ? hostId() : undefined);
-  const { id, peers } = resolvePeers(ownId, stored, address, source.get('peerAddresses'));
+  const { id, peers } = resolvePeers(ownId, stored, address, source.get('peerAddresses'), joins);
   return {
     ...common,
     id,
@@ -101,6 +101,7 @@ function resolvePeers(
   stored: string | undefined,
   own: string,
   named: readonly string[],
+  joins: boolean,
 ) {
   const others = named.filter((address) => address !== own);
   if (given !== undefined && given !== stored && others.length > 0) {
@@ -115,7 +116,8 @@ function resolvePeers(
   const id = given ?? stored ?? deriveId(own);
   const peers = Object.fromEntries([[id, own], ...others.map((address) => [deriveId(address), address])]);
   const shadowed = [own, ...others].find((address) => !Object.values(peers).includes(address));
-  if (shadowed !== undefined) {
+  // A process that joins does not use these ids.
+  if (shadowed !== undefined && !joins) {
     const rule =
       'gives the same node id as another address: make the addresses differ in a letter or digit of their last 64 characters';
     throw new UsageError('peers', shadowed, rule);

@@ -21,6 +21,12 @@ export const CONFIG_MODULE = 'config module';
 /** The CLI sets this key of the flags to true if its program includes a transport plugin. */
 export const INCLUDES_TRANSPORT = 'includes transport';
 
+/** Returns true unless the transport is absent or the built-in one, whose addresses are `host:port`. */
+export function isTransportPlugin(transport: unknown): boolean {
+  // Importing `wsTransport` for a comparison would load it into processes that open no port.
+  return transport != null && (transport as { readonly name?: unknown }).name !== 'wsTransport';
+}
+
 /** A value as it was given. */
 interface RawValue {
   readonly value: unknown;
@@ -113,7 +119,7 @@ export class SettingsSource implements SettingsOrigin {
   }
 
   get #hasTransportPlugin(): boolean {
-    return this.#includesTransport || this.get('plugins')?.transport !== undefined;
+    return this.#includesTransport || isTransportPlugin(this.get('plugins')?.transport);
   }
 
   #parse(

@@ -1,4 +1,5 @@
 import type { PagingOptions } from '@smalti/raft';
+import { wsTransport } from '@smalti/transport-ws';
 import { describe, expect, expectTypeOf, it } from 'vitest';
 import type { MemberOptions } from '../../src/embedded/generated/options.ts';
 import { memberSettings, parseKeys } from '../../src/embedded/member-options.ts';
@@ -173,6 +174,16 @@ describe('with a transport plugin', () => {
     });
     expect(memberSettings({ ...options, join: [other] }).join).toEqual([other]);
     expect(() => memberSettings({ ...common, join: [other] })).toThrow('HOST:PORT');
+  });
+
+  it('does not compare the ids of peers if the process joins', () => {
+    expect(memberSettings({ ...options, listen: 'a/b', peers: ['a:b'], join: ['c'] }).peers).toEqual({});
+  });
+
+  it('still checks addresses if the plugin is the built-in transport', () => {
+    expect(() => memberSettings({ ...common, plugins: { transport: wsTransport }, join: ['host2'] })).toThrow(
+      'HOST:PORT',
+    );
   });
 
   it('still normalizes the addresses of the built-in transport', () => {
