@@ -190,6 +190,11 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'core/known-options:MAX_EDIT_RATIO',
     'core/terminations',
   ],
+  'part of links over byte streams, which the simulated network does not use': [
+    'core/segments',
+    'core/stream-link',
+    'core/stream-links',
+  ],
   'a guard against input that no member sends': [
     'core/bond-table',
     'core/link-session:MAX_FAILURES_BEFORE_AUTH',

@@ -35,6 +35,8 @@ export {
 } from './handshake/messages.ts';
 export { type HandshakeResult, type HandshakeStep, Opener, type OpenerDeps } from './handshake/opener.ts';
 export { BondRefused, type RefusalOptions } from './refusals.ts';
+export type { ByteStream } from './stream/stream-link.ts';
+export { StreamLinks, type StreamLinksOptions } from './stream/stream-links.ts';
 
 // Former names, which earlier releases exported.
 

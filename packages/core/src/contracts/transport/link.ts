@@ -25,8 +25,8 @@ export interface Link {
   /** Returns the bytes queued in the lane that have not left this process. */
   queued(lane: Lane): number;
   /**
-   * Returns a counter that grows whenever bytes arrive on the control lane, even part of a frame. Bulk traffic must not count: if each lane
-   * has its own connection, a transfer would hide a dead control lane for as long as it lasts.
+   * Returns a counter that grows whenever bytes arrive on the control lane, even part of a frame. If each lane has its own connection, bulk
+   * traffic must not count: a transfer would hide a dead control lane for as long as it lasts.
    */
   received(): number;
   /**
