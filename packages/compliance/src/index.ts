@@ -32,4 +32,9 @@ export {
 } from './suite/suite-case.ts';
 export { type TicketValidatorHarness, ticketValidatorSuite } from './ticket-validator/suite.ts';
 export type { TransportAbility, TransportFactory, TransportHarness } from './transport/harness.ts';
+export {
+  type SocketTransport,
+  type SocketTransportContext,
+  socketTransport,
+} from './transport/socket-transport.ts';
 export { transportSuite } from './transport/suite.ts';

@@ -1,8 +1,16 @@
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { THOROUGH } from '@smalti/config/thorough';
-import { describe, expect, it } from 'vitest';
-import { type CaseReport, reportOf, type SuiteCase, showReport, stateMachineSuite } from '../src/index.ts';
+import { describe, expect, it, vi } from 'vitest';
+import {
+  type CaseReport,
+  registerCases,
+  reportOf,
+  type SuiteCase,
+  showReport,
+  stateMachineSuite,
+} from '../src/index.ts';
+import { skip, skippable } from '../src/suite/skip.ts';
 import { shelves } from './shelves.ts';
 
 /** Runs the suite under node:test, in a process of its own. */
@@ -80,6 +88,17 @@ describe('a report', () => {
     const [one, other] = [await run(), await run()];
     expect(showReport(one)).toBe(showReport(other));
     expect(JSON.parse(showReport(one))).toEqual(one);
+  });
+
+  it('has the reason of a case that skips itself, as does the test runner', async () => {
+    const cases = [skippable({ ...bad(null), run: async () => skip('no tool') })];
+    expect(await reportOf(cases)).toMatchObject({ passed: 0, skipped: 1, cases: [{ reason: 'no tool' }] });
+
+    const register = Object.assign(vi.fn(), { skip: vi.fn() });
+    registerCases({ describe: (_, body) => body(), it: register }, 'x', cases);
+    const context = { skip: vi.fn() };
+    await register.mock.lastCall?.[1](context);
+    expect(context.skip).toHaveBeenCalledWith('no tool');
   });
 
   it('records any value that a case throws', async () => {

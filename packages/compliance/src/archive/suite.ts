@@ -1,6 +1,7 @@
 import { type CheckpointArchive, compareBytes } from '@smalti/core';
 import { checkDescriptor } from '@smalti/core/internal';
 import { check, failsWith, same } from '../suite/expect.ts';
+import { skip, skippable } from '../suite/skip.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
 
 /** An empty archive, and control over the storage behind it. */
@@ -202,7 +203,7 @@ const CASES: readonly (readonly [string, string, (harness: ArchiveHarness) => Pr
     'reports-failure',
     'fails with ARCHIVE_FAILED while its storage is unavailable, instead of appearing empty',
     async (harness) => {
-      if (harness.interrupt === undefined) return;
+      if (harness.interrupt === undefined) skip('the harness has no interrupt');
       await harness.archive.put('a/b', sampleBytes(1), signal);
       await harness.interrupt();
       for (const [what, call] of sampleCalls(harness.archive, signal)) {
@@ -214,14 +215,16 @@ const CASES: readonly (readonly [string, string, (harness: ArchiveHarness) => Pr
 
 /** Returns the suite for checkpoint archives. Each case creates its own harness. */
 export function archiveSuite(create: () => Promise<ArchiveHarness>): readonly SuiteCase[] {
-  return CASES.map(([id, title, run]) => ({
-    id: `checkpoint-archive/${id}`,
-    title,
-    requires: [],
-    missing: [],
-    run: async () => {
-      const harness = await create();
-      await run(harness).finally(() => harness.dispose());
-    },
-  }));
+  return CASES.map(([id, title, run]) =>
+    skippable({
+      id: `checkpoint-archive/${id}`,
+      title,
+      requires: [],
+      missing: [],
+      run: async () => {
+        const harness = await create();
+        await run(harness).finally(() => harness.dispose());
+      },
+    }),
+  );
 }

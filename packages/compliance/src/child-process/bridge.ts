@@ -7,13 +7,15 @@ import { type ChildOptions, MailboxState, openMailbox, packError, type Reply } f
  * A worker thread between a test case and the child process. It keeps running while the case blocks its own event loop to wait
  * for a reply.
  */
-const { shared, program, options } = workerData as {
+const { shared, program, options, launcher } = workerData as {
   readonly shared: SharedArrayBuffer;
   readonly program: string;
   readonly options: ChildOptions;
+  readonly launcher: readonly string[];
 };
 const mailbox = openMailbox(shared);
-const child = fork(program, [JSON.stringify(options)], { serialization: 'advanced', execArgv: [] });
+const [execPath, ...execArgv] = [...launcher, process.execPath];
+const child = fork(program, [JSON.stringify(options)], { serialization: 'advanced', execPath, execArgv });
 
 function writeReply(reply: Reply): void {
   let packed = serialize(reply);

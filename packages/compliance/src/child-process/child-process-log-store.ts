@@ -1,12 +1,14 @@
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, realpath } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join, relative } from 'node:path';
+import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { PeerId } from '@smalti/core';
-import type { LogStoreAbility, LogStoreFactory, LogStoreHarness } from '../log-store/harness.ts';
+import { type ControlledHarness, DISK_CONTROL } from '../log-store/disk-control.ts';
+import type { LogStoreAbility, LogStoreFactory } from '../log-store/harness.ts';
 import { ComplianceError } from '../suite/expect.ts';
 import { ChildStore } from './child-store.ts';
+import { RealDisk } from './real-disk.ts';
 
 /** The options for testing a store in a child process. */
 export interface ChildProcessLogStore {
@@ -28,12 +30,13 @@ export interface ChildProcessLogStore {
 
 /** The length of one step in milliseconds. A disk write takes a few dozen steps. */
 const STEP_MS = 0.1;
+const CALLBACK_TIMEOUT_MS = 120_000;
 const ABILITIES: readonly LogStoreAbility[] = ['reopen', 'crash', 'lock', 'foreign'];
 
 /**
  * Creates a factory for stores on a real disk, including those built on native libraries. Each store runs in a child process and
- * is crashed with `kill -9`. The page cache survives the kill, so a missing fsync is not detected. `simulatedLogStore` detects a missing
- * fsync in stores that do their I/O through the platform ports.
+ * is crashed with `kill -9`. The cases for missing syncs and I/O errors need Linux with `strace` and `prlimit`, and are skipped
+ * elsewhere.
  *
  * Starting processes is slow, so use few seeds.
  *
@@ -52,27 +55,34 @@ export function childProcessLogStore(options: ChildProcessLogStore): LogStoreFac
     abilities: options.abilities ?? ABILITIES,
     create: async () => {
       const directory = await mkdtemp(join(options.directory ?? tmpdir(), 'smalti-compliance-'));
-      return new ChildHarness(options, directory);
+      return new ChildHarness(options, await realpath(directory));
     },
   };
 }
 
-class ChildHarness implements LogStoreHarness {
+class ChildHarness implements ControlledHarness {
   readonly #options: ChildProcessLogStore;
-  readonly #directory: string;
+  readonly #disk: RealDisk;
   readonly #children = new Set<ChildStore>();
   /** The functions that fail the waits in progress. */
   readonly #pendingRejects = new Set<(error: Error) => void>();
 
   constructor(options: ChildProcessLogStore, directory: string) {
     this.#options = options;
-    this.#directory = directory;
+    this.#disk = new RealDisk(directory, {
+      newest: () => [...this.#children].at(-1) as ChildStore,
+      killAll: () => this.crash(),
+    });
+  }
+
+  get [DISK_CONTROL](): RealDisk {
+    return this.#disk;
   }
 
   async open(node: PeerId): Promise<ChildStore['store']> {
     const { program, options = null } = this.#options;
-    const start = { directory: this.#directory, node, options };
-    const child = new ChildStore(fileURLToPath(program), start, (error) => {
+    const start = { directory: this.#disk.directory, node, options };
+    const child = new ChildStore(fileURLToPath(program), start, this.#disk.launcher, (error) => {
       for (const fail of this.#pendingRejects) fail(error);
     });
     this.#children.add(child);
@@ -89,7 +99,12 @@ class ChildHarness implements LogStoreHarness {
   drive<T>(work: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       this.#pendingRejects.add(reject);
-      void work.then(resolve, reject).then(() => this.#pendingRejects.delete(reject));
+      const message = `timed out after ${CALLBACK_TIMEOUT_MS} ms waiting for the store: it must call back, also after an error`;
+      const timer = setTimeout(() => reject(new ComplianceError(message)), CALLBACK_TIMEOUT_MS).unref();
+      void work.then(resolve, reject).then(() => {
+        clearTimeout(timer);
+        this.#pendingRejects.delete(reject);
+      });
     });
   }
 
@@ -113,26 +128,17 @@ class ChildHarness implements LogStoreHarness {
     return Promise.reject(new ComplianceError('the disk of a child process cannot be broken'));
   }
 
-  async readFiles(): Promise<ReadonlyMap<string, Uint8Array>> {
-    const files = new Map<string, Uint8Array>();
-    const entries = await readdir(this.#directory, { recursive: true, withFileTypes: true });
-    const paths = entries
-      .filter((entry) => entry.isFile())
-      .map(({ parentPath, name }) => join(parentPath, name));
-    for (const path of paths.sort()) files.set(relative(this.#directory, path), await readFile(path));
-    return files;
+  readFiles(): Promise<ReadonlyMap<string, Uint8Array>> {
+    return this.#disk.readFiles();
   }
 
-  async flipBit(path: string, offset: number): Promise<void> {
-    const file = join(this.#directory, path);
-    const bytes = await readFile(file);
-    bytes.writeUInt8(bytes.readUInt8(offset) ^ 1, offset);
-    await writeFile(file, bytes);
+  flipBit(path: string, offset: number): Promise<void> {
+    return this.#disk.flipBit(path, offset);
   }
 
   async dispose(): Promise<void> {
     await this.crash();
-    await rm(this.#directory, { recursive: true, force: true });
+    await this.#disk.remove();
   }
 
   async #killChild(child: ChildStore): Promise<void> {

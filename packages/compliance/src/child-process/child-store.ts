@@ -7,6 +7,7 @@ import {
   type Mailbox,
   MailboxState,
   openMailbox,
+  RECORD_TARGET,
   type Reply,
   type Request,
   type StoreProperties,
@@ -20,7 +21,7 @@ const GETTERS: ReadonlySet<string> = new Set([
   ...['group', 'hardState', 'base', 'last', 'terms', 'configurations', 'bytes'],
 ]);
 const CALLBACK_METHODS: ReadonlySet<string> = new Set([
-  ...['openGroup', 'close', 'write', 'read', 'prunePrefix', 'resetTo', 'probe'],
+  ...['openGroup', 'close', 'write', 'read', 'prunePrefix', 'resetTo', 'probe', 'replace'],
 ]);
 
 /** The bridge thread's entry point, which is next to this file in both the sources and the build. */
@@ -48,19 +49,31 @@ export class ChildStore {
   readonly exited: Promise<void>;
   /** Resolves when the store is open, or rejects with the error from opening it. */
   readonly opened: Promise<void>;
+  /** The child's process id, once the store is open. */
+  pid: number | null = null;
+  /** True if the harness makes the child's I/O fail, through its launcher or later. */
+  isDiskFailing: boolean;
   readonly #worker: Worker;
   readonly #mailbox: Mailbox;
   readonly #callbacks = new Map<number, StoreCallback<unknown>>();
   #onFault: (error: SmaltiError) => void = () => {};
   #lastRequestId = 0;
   #dead = false;
+  #hasRecord = false;
+  #isLastRequest = false;
   #properties: Partial<StoreProperties> = {};
 
   /** @param onCrash is called if the child exits by itself after its store has opened. Its pending callbacks then never run. */
-  constructor(program: string, options: ChildOptions, onCrash: (error: Error) => void) {
+  constructor(
+    program: string,
+    options: ChildOptions,
+    launcher: readonly string[],
+    onCrash: (error: Error) => void,
+  ) {
+    this.isDiskFailing = launcher.length > 0;
     const shared = new SharedArrayBuffer(8 + MAX_REPLY_BYTES);
     this.#mailbox = openMailbox(shared);
-    this.#worker = new Worker(BRIDGE_ENTRY, { workerData: { shared, program, options } });
+    this.#worker = new Worker(BRIDGE_ENTRY, { workerData: { shared, program, options, launcher } });
     const opened = deferred();
     const exited = deferred();
     this.opened = opened.promise;
@@ -68,6 +81,8 @@ export class ChildStore {
     this.#worker.on('message', (reply: Reply) => {
       if (reply.type === 'opened') {
         this.#properties = reply.facts;
+        this.pid = reply.pid;
+        this.#hasRecord = reply.hasRecord;
         opened.resolve();
       } else if (reply.type === 'refused') opened.reject(unpackError(reply.error));
       else if (reply.type === 'exited') {
@@ -93,6 +108,12 @@ export class ChildStore {
     await this.exited;
   }
 
+  /** Submits an operation, and resolves when the child has killed itself at the moment of its success. Rejects with the operation's error. */
+  killAfter(submit: (done: StoreCallback) => void): Promise<void> {
+    this.#isLastRequest = true;
+    return Promise.race([this.exited, new Promise<void>((_, reject) => submit(reject))]);
+  }
+
   #onMessage(reply: Reply): void {
     if (this.#dead) return;
     if (reply.type === 'fault') this.#onFault(unpackError(reply.error) as SmaltiError);
@@ -103,14 +124,22 @@ export class ChildStore {
     done?.(error as null, reply.value);
   }
 
-  #requestSync(request: Omit<Request, 'id'>, done?: StoreCallback<unknown>): unknown {
+  #requestSync(
+    request: Omit<Request, 'id' | 'isLast' | 'isDiskFailing'>,
+    done?: StoreCallback<unknown>,
+  ): unknown {
     if (this.#dead) throw new Error('the store was killed');
     this.#lastRequestId += 1;
     const id = this.#lastRequestId;
     if (done !== undefined) this.#callbacks.set(id, done);
     const { state, bytes } = this.#mailbox;
     Atomics.compareExchange(state, 0, MailboxState.answered, MailboxState.waiting);
-    this.#worker.postMessage({ ...request, id });
+    this.#worker.postMessage({
+      ...request,
+      id,
+      isLast: this.#isLastRequest,
+      isDiskFailing: this.isDiskFailing,
+    });
     if (Atomics.wait(state, 0, MailboxState.waiting, REPLY_TIMEOUT_MS) === 'timed-out') {
       throw new Error(
         `timed out after ${REPLY_TIMEOUT_MS} ms waiting for the child process to reply to ${request.name}`,
@@ -120,6 +149,7 @@ export class ChildStore {
       Reply,
       { type: 'answer' | 'exited' }
     >;
+    if (reply.type === 'exited' && this.#isLastRequest) return undefined;
     if (reply.type === 'exited')
       throw new Error(`cannot call ${request.name}: the child process ${reply.how}`);
     if (reply.error === null) return reply.value;
@@ -127,13 +157,13 @@ export class ChildStore {
     throw unpackError(reply.error);
   }
 
-  /** Returns a proxy for the store (target 0) or one of its logs. */
+  /** Returns a proxy for the store (target 0), its record or one of its logs. */
   #createProxy(target: number): LogStore | GroupLog {
     return new Proxy({} as LogStore & GroupLog, {
       get: (_, member) => {
         const name = String(member);
-        // The store's node record (`record`) is optional, and is not forwarded because it would need its own proxy.
-        if (name === 'then' || name === 'record') return undefined;
+        if (name === 'then') return undefined;
+        if (name === 'record') return this.#hasRecord ? this.#createProxy(RECORD_TARGET) : undefined;
         if (target === 0 && name in this.#properties) return this.#properties[name as keyof StoreProperties];
         if (GETTERS.has(name)) return this.#requestSync({ target, kind: 'get', name, args: [] });
         if (name === 'onFault')

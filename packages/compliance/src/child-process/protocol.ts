@@ -14,7 +14,10 @@ export interface ChildOptions {
   readonly options: unknown;
 }
 
-/** A request to an object in the child. Target 0 is the store, and other targets are logs. */
+/** The target of requests to the store's node record. */
+export const RECORD_TARGET = -1;
+
+/** A request to an object in the child. Target 0 is the store, and higher targets are logs. */
 export interface Request {
   readonly id: number;
   readonly target: number;
@@ -22,6 +25,10 @@ export interface Request {
   readonly kind: 'get' | 'call' | 'submit';
   readonly name: string;
   readonly args: readonly unknown[];
+  /** If true, the child kills itself in the callback that reports success. */
+  readonly isLast: boolean;
+  /** True if the harness makes the child's I/O fail. */
+  readonly isDiskFailing: boolean;
 }
 
 /** An error serialized for another process. */
@@ -37,7 +44,12 @@ export type StoreProperties = Pick<LogStore, 'descriptor' | 'identity' | 'durabl
 
 /** A message from the child, such as the outcome of opening, a reply to a request, or the result of a callback. */
 export type Reply =
-  | { readonly type: 'opened'; readonly facts: StoreProperties }
+  | {
+      readonly type: 'opened';
+      readonly facts: StoreProperties;
+      readonly pid: number;
+      readonly hasRecord: boolean;
+    }
   | { readonly type: 'refused'; readonly error: PackedError }
   | {
       readonly type: 'answer';

@@ -2,7 +2,14 @@ import { join } from 'node:path';
 import { inspect } from 'node:util';
 import type { Disk, GroupId, GroupLog, LogStore, PeerId, SmaltiError } from '@smalti/core';
 import { type NodePlatform, nodePlatform, openDisk } from '@smalti/platform-node';
-import { type ChildOptions, packError, type Reply, type Request } from './protocol.ts';
+import { type ChildOptions, packError, RECORD_TARGET, type Reply, type Request } from './protocol.ts';
+
+/**
+ * On a failing disk, the process outlives an uncaught error by this long. A library may reject a promise of its own besides failing the
+ * write, and an immediate end would hide whether the store acknowledges that write.
+ */
+const UNCAUGHT_GRACE_MS = 2000;
+let isDiskFailing = false;
 
 /**
  * Opens the child process's store. `directory` exists and belongs to this store alone, but a killed process may have used it
@@ -49,7 +56,11 @@ export function serveLogStore(store: ServedLogStore | OpenLogStore): void {
   // Exit when the parent is gone.
   process.on('disconnect', () => process.exit());
   // The parent kills this process when it receives the error, so the error always arrives before the exit.
-  process.on('uncaughtException', (error) => sendReply({ type: 'threw', text: inspect(error) }));
+  process.on('uncaughtException', (error) => {
+    const report = (): void => sendReply({ type: 'threw', text: inspect(error) });
+    if (isDiskFailing) setTimeout(report, UNCAUGHT_GRACE_MS);
+    else report();
+  });
   openServedStore(store, JSON.parse(process.argv[2] ?? '{}') as ChildOptions).then(serve, (error: unknown) =>
     sendReply({ type: 'refused', error: packError(error) }),
   );
@@ -76,14 +87,16 @@ function serve(store: LogStore): void {
   };
   store.onFault((error) => sendReply({ type: 'fault', error: packError(error) }));
   process.on('message', (message) => {
-    const { id, target, kind, name, args } = message as Request;
+    const { id, target, kind, name, args, isLast } = message as Request;
+    ({ isDiskFailing } = message as Request);
     const callback = (error: SmaltiError | null, given: unknown): void => {
+      if (isLast && error === null) process.kill(process.pid, 'SIGKILL');
       const opened = error === null && name === 'openGroup';
       const value = opened ? keep(given as GroupLog) : given;
       sendReply({ type: 'done', id, error: error === null ? null : packError(error), value });
     };
     try {
-      const object = objects.get(target);
+      const object = target === RECORD_TARGET ? store.record : objects.get(target);
       const member: unknown = object === undefined ? undefined : Reflect.get(object, name, object);
       if (kind !== 'get' && typeof member !== 'function') throw new TypeError(`unknown request ${name}`);
       const call = member as (...given: readonly unknown[]) => unknown;
@@ -96,5 +109,10 @@ function serve(store: LogStore): void {
     }
   });
   const { descriptor, identity, durable } = store;
-  sendReply({ type: 'opened', facts: { descriptor, identity, durable } });
+  sendReply({
+    type: 'opened',
+    facts: { descriptor, identity, durable },
+    pid: process.pid,
+    hasRecord: store.record !== undefined,
+  });
 }

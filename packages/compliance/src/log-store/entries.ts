@@ -43,6 +43,20 @@ export function commands(first: number, last: number, term: number, bytes = 40):
   return framer.seal(drafts, first as Index, term as Term, TIMESTAMP);
 }
 
+/** Returns `count` commands of term 1, each with `bytes` of random payload. */
+export function incompressibleCommands(
+  random: SimRandom,
+  first: number,
+  count: number,
+  bytes: number,
+): Entry[] {
+  const drafts = Array.from({ length: count }, () => ({
+    kind: EntryKind.command,
+    payload: random.bytes(bytes),
+  }));
+  return framer.seal(drafts, first as Index, 1 as Term, TIMESTAMP);
+}
+
 /** A configuration entry. */
 export function configurationEntry(index: number, term: number): Entry {
   const voter: Member = { id: NODE, incarnation, address: `127.0.0.1:${1000 + index}`, preference: 'normal' };

@@ -8,6 +8,9 @@ import {
   toIndex,
 } from '@smalti/core';
 import { ComplianceError, check, same } from '../suite/expect.ts';
+import type { StoreFiles } from '../suite/refusal.ts';
+import { skip } from '../suite/skip.ts';
+import { type ControlledHarness, DISK_CONTROL, type DiskControl } from './disk-control.ts';
 import { NODE, testGroupId } from './entries.ts';
 import type { LogStoreAbility, LogStoreHarness } from './harness.ts';
 import {
@@ -30,11 +33,26 @@ export class LogStoreFixture {
   readonly abilities: readonly LogStoreAbility[];
   /** Whether the store keeps its data after it is closed. */
   readonly canReopen: boolean;
+  readonly #disk: DiskControl | undefined;
 
   constructor(harness: LogStoreHarness, abilities: readonly LogStoreAbility[]) {
     this.harness = harness;
     this.abilities = abilities;
     this.canReopen = abilities.includes('reopen');
+    this.#disk = (harness as Partial<ControlledHarness>)[DISK_CONTROL];
+  }
+
+  /** The control of the store's disk. Skips the case if the harness has none. */
+  get disk(): DiskControl {
+    return this.#disk ?? skip('this case needs the harness of childProcessLogStore or simulatedLogStore');
+  }
+
+  /** The store's files. Skips the case if the harness cannot reach them. */
+  get files(): Required<StoreFiles> {
+    if (this.#disk !== undefined) return this.#disk;
+    return this.abilities.includes('files')
+      ? (this.harness as Required<StoreFiles>)
+      : skip('not declared: files');
   }
 
   open(): Promise<LogStore> {

@@ -1,18 +1,19 @@
 import { type LogStore, type NodeRecord, SmaltiError, toHex } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
 import { ComplianceError, check, same } from '../suite/expect.ts';
+import { skip } from '../suite/skip.ts';
 import type { LogStoreCase } from './case-list.ts';
 import { commands, hardState } from './entries.ts';
 import type { Change } from './model.ts';
 
-/** Cases for the node record. The record is optional, so these cases also pass for a store that has no node record. */
+/** Cases for the node record. The record is optional, so these cases are skipped for a store that has no node record. */
 export const recordCases: readonly LogStoreCase[] = [
   {
     id: 'record',
     title: 'keeps the latest record, of any length, beside its logs',
     async run(fixture) {
       const { store, log } = await fixture.openLog();
-      if (store.record === undefined) return;
+      if (store.record === undefined) skip('the store has no node record');
       same(requireRecord(store).bytes.length, 0, 'the length of the record of a new store');
       for (const length of [3, 40_000, 0, 700]) {
         const bytes = patternBytes(length, length);
@@ -38,7 +39,7 @@ export const recordCases: readonly LogStoreCase[] = [
       let kept = new Uint8Array(0);
       for (let round = 1; round <= 6; round++) {
         const store = await fixture.open();
-        if (store.record === undefined) return;
+        if (store.record === undefined) skip('the store has no node record');
         const next = patternBytes(random.below(3000), round);
         let completed = false;
         requireRecord(store).replace(next, (error) => {
@@ -59,7 +60,7 @@ export const recordCases: readonly LogStoreCase[] = [
     requires: ['full'],
     async run(fixture) {
       const { store, log } = await fixture.openLog();
-      if (store.record === undefined) return;
+      if (store.record === undefined) skip('the store has no node record');
       const [old, large] = [patternBytes(500, 1), patternBytes(2_000_000, 2)];
       await fixture.call((done) => requireRecord(store).replace(old, done));
       await fixture.harness.fill();

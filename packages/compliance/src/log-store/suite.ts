@@ -1,13 +1,16 @@
 import { abilityCase, undeclaredAbilities } from '../suite/abilities.ts';
 import { ComplianceError } from '../suite/expect.ts';
+import { skippable } from '../suite/skip.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
 import { appendCases } from './append-cases.ts';
 import { boundaryCases } from './boundary-cases.ts';
 import type { LogStoreCase } from './case-list.ts';
 import { changeCases } from './change-cases.ts';
 import { crashCases } from './crash-cases.ts';
+import { damageCases } from './damage-cases.ts';
 import { declaredCases } from './declared-cases.ts';
 import { restrictToDeclared } from './declared-only.ts';
+import { compactionCases, diskCases } from './disk-cases.ts';
 import { faultCases } from './fault-cases.ts';
 import { LogStoreFixture } from './fixture.ts';
 import type { LogStoreAbility, LogStoreFactory } from './harness.ts';
@@ -30,11 +33,13 @@ export interface LogStoreSuiteOptions {
   readonly seeds?: number;
   /** The first seed. The default is 1. */
   readonly firstSeed?: number;
+  /** The bytes by which the store's files may grow before it must free the space of removed entries. The default is 256 MiB. */
+  readonly maxUnfreedBytes?: number;
 }
 
 /**
- * Returns the log store suite, which tests every externally visible guarantee of the `LogStore` contract. Cases that need an
- * undeclared ability are skipped. A failing randomized case names its seed; rerun it with `{ firstSeed: seed, seeds: 1 }`.
+ * Returns the log store suite, which tests every externally visible guarantee of the `LogStore` contract. A case that cannot
+ * run is skipped, with its reason. A failing randomized case names its seed; rerun it with `{ firstSeed: seed, seeds: 1 }`.
  *
  * @example
  * ```ts
@@ -52,7 +57,7 @@ export function logStoreSuite(
   factory: LogStoreFactory,
   options: LogStoreSuiteOptions = {},
 ): readonly SuiteCase[] {
-  const { seeds = 25, firstSeed = 1 } = options;
+  const { seeds = 25, firstSeed = 1, maxUnfreedBytes = 256 * 1024 * 1024 } = options;
   const cases = [
     ...declaredCases,
     ...appendCases,
@@ -62,19 +67,24 @@ export function logStoreSuite(
     ...crashCases,
     ...faultCases,
     ...recordCases,
+    ...diskCases,
+    ...compactionCases(maxUnfreedBytes),
+    ...damageCases,
   ];
   return [
     abilityCase('log-store', factory.abilities, ABILITIES),
-    ...cases.map((each) => ({
-      id: `log-store/${each.id}`,
-      title: each.title,
-      requires: each.requires ?? [],
-      missing: undeclaredAbilities(each.requires ?? [], factory.abilities),
-      run: async () => {
-        const last = each.seeded ? firstSeed + seeds - 1 : firstSeed;
-        for (let seed = firstSeed; seed <= last; seed++) await runCase(factory, each, seed);
-      },
-    })),
+    ...cases.map((each) =>
+      skippable({
+        id: `log-store/${each.id}`,
+        title: each.title,
+        requires: each.requires ?? [],
+        missing: undeclaredAbilities(each.requires ?? [], factory.abilities),
+        run: async () => {
+          const last = each.seeded ? firstSeed + seeds - 1 : firstSeed;
+          for (let seed = firstSeed; seed <= last; seed++) await runCase(factory, each, seed);
+        },
+      }),
+    ),
   ];
 }
 

@@ -3,6 +3,7 @@ import { nameOfChunk } from '@smalti/core/checkpoint';
 import { checkDescriptor } from '@smalti/core/internal';
 import { simHasher } from '@smalti/simulator';
 import { check, failsWith, same } from '../suite/expect.ts';
+import { skip } from '../suite/skip.ts';
 import type { SnapshotStoreCase } from './case-list.ts';
 import { checkpoint, SMALL_FORMAT } from './checkpoints.ts';
 
@@ -212,7 +213,7 @@ export const basicCases: readonly SnapshotStoreCase[] = [
     title: 'if its checkpointVersion is 2, keeps partly and fully converted checkpoints',
     async run(fixture) {
       const store = await fixture.open();
-      if ((store.checkpointVersion ?? 1) < 2) return;
+      if ((store.checkpointVersion ?? 1) < 2) skip('the store does not support checkpoint format 2');
       const converted = { ...SMALL_FORMAT, version: 2, targetBytes: 320 };
       const { minBytes, targetBytes } = SMALL_FORMAT;
       const unconverted = { fromKey: Buffer.from('key 000070').toString('hex'), minBytes, targetBytes };

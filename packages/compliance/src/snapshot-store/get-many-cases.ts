@@ -1,6 +1,7 @@
 import { BufferPool, type ChunkName, type SnapshotStore } from '@smalti/core';
 import { supportsGetMany } from '@smalti/core/internal';
 import { same } from '../suite/expect.ts';
+import { skip } from '../suite/skip.ts';
 import type { SnapshotStoreCase } from './case-list.ts';
 import { checkpoint } from './checkpoints.ts';
 
@@ -22,7 +23,7 @@ function getMany({ harness }: Fixture, store: SnapshotStore, names: readonly Chu
   );
 }
 
-/** Cases for the optional method `getMany`. A store without the method passes them. */
+/** Cases for the optional method `getMany`. They are skipped for a store without the method. */
 export const getManyCases: readonly SnapshotStoreCase[] = [
   {
     id: 'get-many',

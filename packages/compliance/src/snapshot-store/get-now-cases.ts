@@ -1,5 +1,6 @@
 import type { ChunkName, SnapshotStore } from '@smalti/core';
 import { check, same } from '../suite/expect.ts';
+import { skip } from '../suite/skip.ts';
 import type { SnapshotStoreCase } from './case-list.ts';
 import { type Checkpoint, checkpoint } from './checkpoints.ts';
 
@@ -14,14 +15,14 @@ function expectReadable(store: SnapshotStore, { chunks }: Checkpoint, when: stri
   }
 }
 
-/** Cases for the optional method `getNow`. A store without the method passes them. */
+/** Cases for the optional method `getNow`. They are skipped for a store without the method. */
 export const getNowCases: readonly SnapshotStoreCase[] = [
   {
     id: 'get-now',
     title: 'if it has getNow, returns chunks synchronously, and null for others and after close',
     async run(fixture) {
       const store = await fixture.open();
-      if (store.getNow === undefined) return;
+      if (store.getNow === undefined) skip('the store has no getNow');
       const kept = checkpoint(1);
       await fixture.save(store, kept);
       expectReadable(store, kept, 'after its commit');
@@ -35,7 +36,7 @@ export const getNowCases: readonly SnapshotStoreCase[] = [
     title: 'if it has getNow, never changes the bytes that it has returned',
     async run(fixture) {
       const store = await fixture.open();
-      if (store.getNow === undefined) return;
+      if (store.getNow === undefined) skip('the store has no getNow');
       const first = checkpoint(1);
       await fixture.save(store, first);
       const held = [...first.chunks].map(([name, bytes]) => ({ name, bytes, got: store.getNow?.(name) }));
@@ -51,7 +52,7 @@ export const getNowCases: readonly SnapshotStoreCase[] = [
     title: 'if it has getNow, finds the chunks of a checkpoint during writes and garbage collection',
     async run(fixture) {
       const store = await fixture.open();
-      if (store.getNow === undefined) return;
+      if (store.getNow === undefined) skip('the store has no getNow');
       const [dropped, kept] = [checkpoint(1, 400), checkpoint(2)];
       for (const each of [dropped, kept]) await fixture.save(store, each);
       const dropping = new Promise((resolve) => store.drop(dropped.manifest.anchor, resolve));
@@ -70,7 +71,7 @@ export const getNowCases: readonly SnapshotStoreCase[] = [
     requires: ['damage'],
     async run(fixture) {
       const store = await fixture.open();
-      if (store.getNow === undefined) return;
+      if (store.getNow === undefined) skip('the store has no getNow');
       const kept = checkpoint(10);
       await fixture.save(store, kept);
       for (const [name, bytes] of kept.chunks) {

@@ -1,5 +1,6 @@
 import type { ChunkName, SnapshotStore } from '@smalti/core';
 import { check } from '../suite/expect.ts';
+import { skip } from '../suite/skip.ts';
 import type { SnapshotStoreCase } from './case-list.ts';
 import { type Checkpoint, checkpoint } from './checkpoints.ts';
 
@@ -12,14 +13,14 @@ function expectNoFalseClaim(store: SnapshotStore, { manifest, chunks }: Checkpoi
   }
 }
 
-/** Cases for the optional method `hasTree`. A store without the method passes them. */
+/** Cases for the optional method `hasTree`. They are skipped for a store without the method. */
 export const hasTreeCases: readonly SnapshotStoreCase[] = [
   {
     id: 'has-tree',
     title: 'if it has hasTree, returns false above a chunk that was never put, or was collected',
     async run(fixture) {
       const store = await fixture.open();
-      if (store.hasTree === undefined) return;
+      if (store.hasTree === undefined) skip('the store has no hasTree');
       const tree = checkpoint(1);
       await fixture.put(store, new Map([...tree.chunks].slice(1)));
       expectNoFalseClaim(store, tree, 'before it is put');
@@ -38,7 +39,7 @@ export const hasTreeCases: readonly SnapshotStoreCase[] = [
     requires: ['damage'],
     async run(fixture) {
       const store = await fixture.open();
-      if (store.hasTree === undefined) return;
+      if (store.hasTree === undefined) skip('the store has no hasTree');
       const tree = checkpoint(1);
       await fixture.save(store, tree);
       const [name, bytes] = [...tree.chunks][0] as [ChunkName, Uint8Array];

@@ -1,5 +1,6 @@
 import { abilityCase, undeclaredAbilities } from '../suite/abilities.ts';
 import { ComplianceError } from '../suite/expect.ts';
+import { skippable } from '../suite/skip.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
 import { basicCases } from './basic-cases.ts';
 import { boundaryCases } from './boundary-cases.ts';
@@ -53,23 +54,18 @@ export function snapshotStoreSuite(
   const { seeds = 25, firstSeed = 1 } = options;
   return [
     abilityCase('snapshot-store', factory.abilities, ABILITIES),
-    ...[
-      ...basicCases,
-      ...mediumCases,
-      ...boundaryCases,
-      ...getNowCases,
-      ...getManyCases,
-      ...hasTreeCases,
-    ].map((each) => ({
-      id: `snapshot-store/${each.id}`,
-      title: each.title,
-      requires: each.requires ?? [],
-      missing: undeclaredAbilities(each.requires ?? [], factory.abilities),
-      run: async () => {
-        const last = each.seeded ? firstSeed + seeds - 1 : firstSeed;
-        for (let seed = firstSeed; seed <= last; seed++) await runCase(factory, each, seed);
-      },
-    })),
+    ...[...basicCases, ...mediumCases, ...boundaryCases, ...getNowCases, ...getManyCases, ...hasTreeCases].map((each) =>
+      skippable({
+        id: `snapshot-store/${each.id}`,
+        title: each.title,
+        requires: each.requires ?? [],
+        missing: undeclaredAbilities(each.requires ?? [], factory.abilities),
+        run: async () => {
+          const last = each.seeded ? firstSeed + seeds - 1 : firstSeed;
+          for (let seed = firstSeed; seed <= last; seed++) await runCase(factory, each, seed);
+        },
+      }),
+    ),
   ];
 }
 

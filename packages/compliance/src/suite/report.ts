@@ -5,8 +5,10 @@ import type { SuiteCase } from './suite-case.ts';
 export interface CaseReport {
   readonly id: string;
   readonly title: string;
-  /** `skipped` means that the case requires an undeclared ability. */
+  /** `skipped` means that the case could not run. */
   readonly outcome: 'passed' | 'failed' | 'skipped';
+  /** Explains why the case was skipped. Other outcomes have no such field. */
+  readonly reason?: string;
   /** The required abilities that were not declared. */
   readonly missing: readonly string[];
   /** The reason for a failure, with the expected and actual behaviour and any random seed. Null if the case did not fail. */
@@ -85,14 +87,17 @@ export function showReport(report: ComplianceReport): string {
 }
 
 async function runCase(
-  { id, title, missing, run }: SuiteCase,
+  { id, title, missing, run, skipReason }: SuiteCase,
   clock?: Pick<Clock, 'now'>,
 ): Promise<CaseReport> {
-  if (missing.length > 0) return { id, title, outcome: 'skipped', missing, error: null, ms: null };
+  const skipped = { id, title, outcome: 'skipped', missing, error: null, ms: null } as const;
+  if (missing.length > 0) return { ...skipped, reason: `not declared: ${missing.join(', ')}` };
   const began = clock?.now() ?? 0;
   const took = (): number | null => (clock === undefined ? null : Math.round(clock.now() - began));
   try {
     await run();
+    const reason = skipReason?.() ?? null;
+    if (reason !== null) return { ...skipped, reason };
     return { id, title, outcome: 'passed', missing, error: null, ms: took() };
   } catch (error) {
     const { name, message } = error instanceof Error ? error : new Error(String(error));

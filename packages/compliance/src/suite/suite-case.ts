@@ -10,6 +10,8 @@ export interface SuiteCase {
   readonly missing: readonly string[];
   /** Runs the case, and rejects if it fails. Cases are independent and may run in any order. */
   readonly run: () => Promise<void>;
+  /** Returns the reason why the last `run` resolved without making its check, such as a missing tool. Returns null if the check was made. */
+  readonly skipReason?: () => string | null;
 }
 
 /** The functions needed from a test runner. Vitest, Jest, Mocha and node:test all provide them. */
@@ -25,7 +27,8 @@ export interface Runner {
 }
 
 /**
- * Registers the cases with a test runner under one name. Cases that need an undeclared ability are shown as skipped.
+ * Registers the cases with a test runner under one name. A case that cannot run is shown as skipped, with its reason.
+ * Jest cannot skip a test that has started, so a reason that a case finds while it runs is printed as a warning there.
  *
  * @example
  * ```ts
@@ -38,11 +41,26 @@ export interface Runner {
  */
 export function registerCases({ describe, it }: Runner, name: string, cases: readonly SuiteCase[]): void {
   describe(name, () => {
-    for (const { title, missing, run } of cases) {
-      if (missing.length === 0) it(title, run);
+    for (const each of cases) {
+      const { title, missing, run } = each;
+      if (missing.length === 0) it(title, testOf(each));
       else it.skip(`${title} (not declared: ${missing.join(', ')})`, run);
     }
   });
+}
+
+/** Vitest and node:test pass a test's context as an argument, and Mocha passes it as `this`. */
+type TestContext = { skip?(reason: string): void } | undefined;
+
+function testOf({ title, run, skipReason }: SuiteCase): () => Promise<void> {
+  // Jest and Mocha would take a declared parameter for a `done` callback.
+  return async function (this: TestContext, ...args: TestContext[]) {
+    await run();
+    const reason = skipReason?.() ?? null;
+    if (reason === null) return;
+    if (args[0]?.skip === undefined) process.emitWarning(`skipped "${title}": ${reason}`);
+    (args[0] ?? this)?.skip?.(reason);
+  };
 }
 
 /** A failed case. */

@@ -1,5 +1,6 @@
 import { checkDescriptor } from '@smalti/core/internal';
 import { check, same } from '../suite/expect.ts';
+import { skip } from '../suite/skip.ts';
 import type { TransportCase } from './case-list.ts';
 import { type Member, testGroupId } from './member.ts';
 
@@ -97,9 +98,13 @@ export const bondCases: readonly TransportCase[] = [
     id: 'dial-early',
     title: 'keeps dialling until the peer listens',
     async run(fixture) {
-      const address = fixture.harness.addressOf('late');
-      if (address === null) return;
       const a = await fixture.member('a');
+      if (fixture.harness.addressOf('late') === null && fixture.abilities.includes('kill')) {
+        // A harness that picks free ports may know the address of a node that has run before.
+        await fixture.start('late');
+        await fixture.kill('late');
+      }
+      const address = fixture.harness.addressOf('late') ?? skip('addressOf of the harness returns null');
       a.dial(address);
       await fixture.until('the dial failed', () => a.refusals.length > 0);
       await fixture.member('late');

@@ -1,6 +1,8 @@
 import type { BondLimits, Transport } from '@smalti/core';
 import { ComplianceError, check } from '../suite/expect.ts';
+import { skip } from '../suite/skip.ts';
 import type { TransportAbility, TransportHarness } from './harness.ts';
+import { Listeners } from './listeners.ts';
 import { Member, type MemberOptions } from './member.ts';
 
 const DEADLINE_MS = 10_000;
@@ -12,6 +14,8 @@ export class TransportFixture {
   readonly members: Member[] = [];
   readonly #transports = new Map<string, Transport>();
   readonly #waiters = new Set<() => void>();
+  readonly #listeners = new Map<string, Listeners>();
+  #disposal: Promise<void> | null = null;
 
   constructor(harness: TransportHarness, abilities: readonly TransportAbility[]) {
     this.harness = harness;
@@ -19,10 +23,28 @@ export class TransportFixture {
   }
 
   /** Starts a node. */
-  async start(name: string, limits?: Partial<BondLimits>): Promise<Transport> {
-    const transport = await this.harness.drive(this.harness.start(name, limits));
-    this.#transports.set(name, transport);
-    return transport;
+  start(name: string, limits?: Partial<BondLimits>): Promise<Transport> {
+    return this.#start(name, () => this.harness.start(name, limits));
+  }
+
+  /** Starts a node with the option `advertise`. Skips the case if the harness cannot. */
+  startAdvertising(name: string, advertise: string): Promise<Transport> {
+    const reason = 'the harness cannot pass advertise: add startAdvertising to it, or use socketTransport';
+    return this.#start(name, () => this.harness.startAdvertising?.(name, advertise) ?? skip(reason));
+  }
+
+  /** Returns the servers that were opened while a node started. */
+  listenersOf(name: string): Listeners {
+    const listeners = this.#listeners.get(name) ?? new Listeners();
+    this.#listeners.set(name, listeners);
+    return listeners;
+  }
+
+  /** Disposes of the harness, once. */
+  async dispose(): Promise<void> {
+    this.#disposal ??= this.harness.drive(this.harness.dispose());
+    await this.#disposal;
+    for (const listeners of this.#listeners.values()) listeners.unref();
   }
 
   /** Returns the address of a running node. */
@@ -109,6 +131,12 @@ export class TransportFixture {
   /** @throws ComplianceError if an event has violated the contract. */
   checkInvariants(): void {
     for (const { violation } of this.members) check(violation === null, violation ?? '');
+  }
+
+  async #start(name: string, start: () => Promise<Transport>): Promise<Transport> {
+    const transport = await this.listenersOf(name).watch(() => this.harness.drive(start()));
+    this.#transports.set(name, transport);
+    return transport;
   }
 
   #requireAbility(ability: TransportAbility): void {

@@ -18,6 +18,8 @@ export interface TransportHarness {
   readonly hasher: Hasher;
   /** Starts a node, and resolves once it is listening. Running nodes have unique names. */
   start(name: string, limits?: Partial<BondLimits>): Promise<Transport>;
+  /** Starts a node whose transport gets the option `advertise`. Without this method, the case `advertise` is skipped. */
+  startAdvertising?(name: string, advertise: string): Promise<Transport>;
   /** Returns the address on which the node will listen, or null if that is unknown before it starts. */
   addressOf(name: string): string | null;
   /** Stops a node like `kill -9`. It can be started again under the same name. */
@@ -26,7 +28,7 @@ export interface TransportHarness {
   breakLinks(): void;
   /** Advances time until `work` settles. With real time, it can simply return `work`. */
   drive<T>(work: Promise<T>): Promise<T>;
-  /** Stops all nodes, and releases the network. */
+  /** Calls `close` on all running transports, and releases the network. */
   dispose(): Promise<void>;
 }
 

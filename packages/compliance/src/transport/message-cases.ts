@@ -1,5 +1,10 @@
-import { check, same } from '../suite/expect.ts';
+import { Buffer } from 'node:buffer';
+import { ComplianceError, check, same } from '../suite/expect.ts';
+import { skip } from '../suite/skip.ts';
 import type { TransportCase } from './case-list.ts';
+
+const MAX_TESTED_BYTES = 512 * 1024 * 1024;
+const LARGE_MESSAGE_DEADLINE_MS = 30_000;
 
 function numberedMessage(length: number, number: number): Uint8Array {
   const bytes = new Uint8Array(length).fill(number & 0xff);
@@ -75,6 +80,37 @@ export const messageCases: readonly TransportCase[] = [
         'the lengths',
       );
       same(a.peers, ['b'], "a's bonds");
+    },
+  },
+  {
+    id: 'declared-limit',
+    title: 'does not cap messages below the maxMessageBytes that it declares',
+    async run(fixture) {
+      const { maxMessageBytes } = await fixture.start('probe');
+      if (maxMessageBytes > MAX_TESTED_BYTES)
+        skip(`a message of ${maxMessageBytes} bytes is too large to test`);
+      const [a, b] = await fixture.pair();
+      // The pattern's length is odd, so that swapped pieces of the message differ.
+      const message = new Uint8Array(Buffer.alloc(maxMessageBytes, 'declared limit!').buffer);
+      for (const [from, to, lane] of [
+        [a, b, 'control'],
+        [b, a, 'bulk'],
+      ] as const) {
+        try {
+          check(from.send(to.name, lane, message), 'send returned false');
+          await fixture.until(
+            'its arrival',
+            () => to.received.length + to.closedBonds.length > 0,
+            LARGE_MESSAGE_DEADLINE_MS,
+          );
+          const got = to.received.pop();
+          check(got !== undefined, `the bond ended: ${to.closedBonds[0]?.reason.detail}`);
+          check(Buffer.compare(got.bytes, message) === 0, `${got.bytes.length} different bytes arrived`);
+        } catch (error) {
+          const bug = `the transport caps ${lane} messages below its declared limit of ${maxMessageBytes} bytes`;
+          throw new ComplianceError(`${bug}: ${error}`, { cause: error });
+        }
+      }
     },
   },
   {

@@ -1,4 +1,5 @@
 import { abilityCase, undeclaredAbilities } from '../suite/abilities.ts';
+import { skippable } from '../suite/skip.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
 import { bondCases } from './bond-cases.ts';
 import { declaredCases } from './declared-cases.ts';
@@ -6,6 +7,7 @@ import { TransportFixture } from './fixture.ts';
 import type { TransportAbility, TransportFactory } from './harness.ts';
 import { messageCases } from './message-cases.ts';
 import { refusalCases } from './refusal-cases.ts';
+import { socketCases } from './socket-cases.ts';
 
 const ABILITIES: readonly TransportAbility[] = ['kill', 'break'];
 
@@ -22,24 +24,26 @@ const ABILITIES: readonly TransportAbility[] = ['kill', 'break'];
  * ```
  */
 export function transportSuite(factory: TransportFactory): readonly SuiteCase[] {
-  const cases = [...declaredCases, ...bondCases, ...refusalCases, ...messageCases];
+  const cases = [...declaredCases, ...bondCases, ...refusalCases, ...messageCases, ...socketCases];
   return [
     abilityCase('transport', factory.abilities, ABILITIES),
-    ...cases.map(({ id, title, requires = [], run }) => ({
-      id: `transport/${id}`,
-      title,
-      requires,
-      missing: undeclaredAbilities(requires, factory.abilities),
-      run: async () => {
-        const harness = await factory.create();
-        const fixture = new TransportFixture(harness, factory.abilities);
-        try {
-          await run(fixture);
-          fixture.checkInvariants();
-        } finally {
-          await harness.drive(harness.dispose());
-        }
-      },
-    })),
+    ...cases.map(({ id, title, requires = [], run }) =>
+      skippable({
+        id: `transport/${id}`,
+        title,
+        requires,
+        missing: undeclaredAbilities(requires, factory.abilities),
+        run: async () => {
+          const harness = await factory.create();
+          const fixture = new TransportFixture(harness, factory.abilities);
+          try {
+            await run(fixture);
+            fixture.checkInvariants();
+          } finally {
+            await fixture.dispose();
+          }
+        },
+      }),
+    ),
   ];
 }
