@@ -34,8 +34,9 @@ export const KINDS: Readonly<Record<PluginKind, KindFacts>> = {
   transport: {
     title: 'how messages travel between nodes',
     example: 'tcp',
+    oldestCore: '0.1.5',
     needs: [],
-    testsNeed: ['@smalti/compliance', '@smalti/platform-node'],
+    testsNeed: ['@smalti/compliance'],
     guide: 'docs/toolkit/transports.md',
   },
   'state-sync': {

@@ -25,6 +25,7 @@ it.each(oneIn(4, kinds))('creates a %s that passes its suite', async (kind) => {
   const args = ['--test', '--test-reporter=tap', ...some, test];
   const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: folder });
   expect(stdout).toMatch(/^# fail 0$/m);
+  if (kind === 'storage' || kind === 'transport') expect(stdout).toMatch(/^# skipped 0$/m);
   expect(Number(/^# pass (\d+)$/m.exec(stdout)?.[1])).toBeGreaterThan(0);
   const manifest = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
   const core = expect.stringMatching(/^\^0\.1\.\d+$/);
@@ -44,6 +45,11 @@ it.runIf(THOROUGH)(
     expect(stdout).toMatch(/^ +ok \d+ - [^#\n]*crash[^#\n]*$/m);
   },
 );
+
+it('has a transport template of at most 70 lines', () => {
+  const text = readFileSync(join(own, 'templates/transport/src/index.ts'), 'utf8');
+  expect(text.trimEnd().split('\n').length).toBeLessThanOrEqual(70);
+});
 
 it.each(kinds)('names a guide for a %s that ships with the contracts', (kind) => {
   expect(readFileSync(join(own, '../core/README.md'), 'utf8')).toContain(`(../../${KINDS[kind].guide}`);

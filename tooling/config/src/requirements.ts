@@ -42,6 +42,7 @@ const THOROUGH_REQUIREMENTS = {
   dnsmasq: { what: 'dnsmasq', debian: 'dnsmasq-base', isMet: () => dnsmasqPath() !== undefined },
   nginx: { what: 'nginx', debian: 'nginx', isMet: () => nginxPath() !== undefined },
   faketime: { what: 'libfaketime', debian: 'libfaketime', isMet: () => faketimePath() !== undefined },
+  strace: programRequirement('strace', 'strace'),
   // The package of conda-forge lacks promtool.
   promtool: programRequirement('promtool', 'prometheus'),
   // The PATH of an ordinary user lacks /usr/sbin.

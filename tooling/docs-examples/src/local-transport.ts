@@ -9,13 +9,14 @@ import { type Link, type LinkEvents, Switchboard, type SwitchboardDeps } from '@
 
 export interface LocalOptions extends Omit<SwitchboardDeps, 'limits' | 'connect'> {
   readonly listen: string;
+  readonly advertise?: string;
   readonly limits?: Partial<BondLimits>;
 }
 
 /** The switchboards of this process, by address. */
 const listening = new Map<string, Switchboard>();
 
-export function localTransport({ listen, limits: given, ...ports }: LocalOptions): Transport {
+export function localTransport({ listen, advertise, limits: given, ...ports }: LocalOptions): Transport {
   if (listening.has(listen)) throw new Error(`the address ${listen} is already in use`);
   const limits = { ...DEFAULT_BOND_LIMITS, ...given };
   const board = new Switchboard({
@@ -37,7 +38,7 @@ export function localTransport({ listen, limits: given, ...ports }: LocalOptions
   listening.set(listen, board);
   return {
     descriptor: { name: 'local', version: '1.0.0', contract: 'transport', contractVersion: 1 },
-    address: listen,
+    address: advertise ?? listen,
     maxMessageBytes: limits.maxMessageBytes,
     attach: (credentials, events) => board.attach(credentials, events),
     async close() {

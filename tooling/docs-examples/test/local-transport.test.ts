@@ -11,7 +11,6 @@ const unsupported = (): never => {
 const factory: TransportFactory = {
   abilities: [],
   async create() {
-    // With real sockets, take the ports from `nodePlatform()`, and let `drive` return `work`.
     const sim = new Simulation();
     const { ports } = sim.node('host');
     const transports: Transport[] = [];
@@ -19,6 +18,11 @@ const factory: TransportFactory = {
       ...ports,
       async start(name, limits = {}) {
         const transport = localTransport({ ...ports, logger: silentLogger, limits, listen: name });
+        transports.push(transport);
+        return transport;
+      },
+      async startAdvertising(name, advertise) {
+        const transport = localTransport({ ...ports, logger: silentLogger, listen: name, advertise });
         transports.push(transport);
         return transport;
       },

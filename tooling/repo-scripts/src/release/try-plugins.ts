@@ -26,7 +26,9 @@ export async function tryPlugins(
 ): Promise<void> {
   const withWhat = release === undefined ? '' : ` with Smalti ${release.version}`;
   const nameOf = (kind: string): string => `my-${kind}${release === undefined ? '' : `-${release.version}`}`;
-  const kinds = release !== undefined && hasFirstSuites(release) ? KINDS_SINCE_0_1 : KINDS;
+  const known = release !== undefined && hasFirstSuites(release) ? KINDS_SINCE_0_1 : KINDS;
+  // The transport template needs `StreamLinks`, which the releases before 0.7.0 lack.
+  const kinds = known.filter((kind) => kind !== 'transport' || !/^0\.[1-6]\./.test(release?.version ?? ''));
   // npm caches the initializer in one place, so create the plugins sequentially.
   for (const kind of kinds)
     await machine.run('npm', ['create', '--yes', 'smalti-plugin', nameOf(kind), '--', `--${kind}`], env);

@@ -1,0 +1,158 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { logStoreSuite, reportOf, socketTransport, transportSuite } from '@smalti/compliance';
+import { childProcessLogStore } from '@smalti/compliance/child-process';
+import { needs } from '@smalti/config/requirements';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import {
+  type Edit,
+  expectFailure,
+  type PlantedBug,
+  plant,
+  STORE_OPTIONS,
+  STORE_TEMPLATE,
+  STORE_TEMPLATE_BUGS,
+} from './planted-plugins.ts';
+
+const SQLITE = 'storage-sqlite/src';
+const SQLITE_BUGS: readonly PlantedBug[] = [
+  [
+    'never syncs',
+    'syncs-entries',
+    'without a sync',
+    ['log-tables.ts', 'synchronous = FULL', 'synchronous = OFF'],
+  ],
+  [
+    'syncs only at checkpoints',
+    'syncs-vote',
+    'without a sync',
+    ['log-tables.ts', 'synchronous = FULL', 'synchronous = NORMAL'],
+  ],
+  [
+    'swallows write errors',
+    'write-errors',
+    'swallows write errors',
+    ['log-tables.ts', 'this.#rollBack();', 'return this.#rollBack();'],
+  ],
+  [
+    'frees nothing in a compaction',
+    'compaction-frees',
+    'compaction frees no disk space',
+    ['sqlite-medium.ts', 'tables.remove(head.log, 0, base.index);', ''],
+  ],
+  [
+    'counts damaged metadata as empty',
+    'unreadable-metadata-identity',
+    'counts as empty',
+    ['sqlite-medium.ts', 'this.#heads.clear();', 'try { tables.readMetadata(); } catch { return null; }'],
+  ],
+  [
+    'ends the log at a damaged entry',
+    'damaged-entry-payload',
+    'silently ends the log',
+    ['log-tables.ts', 'invariant(entry?.index', 'if (!entry) return; invariant(entry?.index'],
+    ['sqlite-medium.ts', 'entries === tables.countEntries()', 'true'],
+  ],
+];
+
+function inChildProcess(folder: string, open: string, edits: readonly Edit[]) {
+  const program = join(plant(folder, edits), 'process.ts');
+  const text = `import { serveLogStore } from '@smalti/compliance/child-process';
+    import { ${open} as open } from './index.ts';
+    serveLogStore({ open });`;
+  writeFileSync(program, text);
+  return childProcessLogStore({ program: pathToFileURL(program) });
+}
+
+describe('a real disk', { ...needs('strace'), timeout: 300_000 }, () => {
+  it.for(STORE_TEMPLATE_BUGS)('exposes a storage template that %s', ([, id, message, ...edits]) =>
+    expectFailure(
+      logStoreSuite(inChildProcess(STORE_TEMPLATE, 'openStore', edits), STORE_OPTIONS),
+      id,
+      message,
+    ),
+  );
+
+  it.for(SQLITE_BUGS)('exposes an SQLite store that %s', ([, id, message, ...edits]) => {
+    const options = { seeds: 1, maxUnfreedBytes: 16 * 1024 * 1024 };
+    return expectFailure(logStoreSuite(inChildProcess(SQLITE, 'openSqlite', edits), options), id, message);
+  });
+
+  it('passes the unchanged SQLite store, and skips none of these cases', async () => {
+    const suite = logStoreSuite(inChildProcess(SQLITE, 'openSqlite', []), {
+      maxUnfreedBytes: 16 * 1024 * 1024,
+    });
+    const { cases } = await reportOf(
+      suite.filter(({ id }) => /syncs-|-errors|-frees|damaged-|unreadable-/.test(id)),
+    );
+    expect(cases.filter(({ outcome }) => outcome !== 'passed')).toEqual([]);
+  });
+
+  it('skips the cases whose tools are missing, and names the tool', async () => {
+    vi.stubEnv('PATH', '');
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const suite = logStoreSuite(inChildProcess(STORE_TEMPLATE, 'openStore', []));
+    const { cases } = await reportOf(suite.filter(({ id }) => /syncs-vote|write-errors/.test(id)));
+    expect(cases).toMatchObject([
+      { outcome: 'skipped', reason: expect.stringContaining('needs Linux with strace') },
+      { outcome: 'skipped', reason: expect.stringContaining('needs Linux with prlimit') },
+    ]);
+  });
+});
+
+const TRANSPORT_TEMPLATE = 'create-smalti-plugin/templates/transport/src';
+
+async function transportCases(edits: readonly Edit[]) {
+  const { tcpTransport } = await import(join(plant(TRANSPORT_TEMPLATE, edits), 'index.ts'));
+  return transportSuite(socketTransport({ open: tcpTransport }));
+}
+
+describe('real sockets', { timeout: 120_000 }, () => {
+  it.for<PlantedBug>([
+    ['ignores advertise', 'advertise', 'ignores advertise', ['index.ts', 'advertise ?? ', '']],
+    ['leaks its listener', 'closes-listener', 'leaks its listener', ['index.ts', 'server.close();', '']],
+  ])('expose a transport template that %s', async ([, id, message, ...edits]) =>
+    expectFailure(await transportCases(edits), id, message),
+  );
+
+  const reader = 'building-blocks/transport/stream/segments.ts';
+  const link = 'building-blocks/transport/stream/stream-link.ts';
+  const start = 'read(chunk: Uint8Array): void {';
+  it.for<PlantedBug>([
+    [
+      'forgets half of a header',
+      'split-reads',
+      'mishandles a header',
+      [reader, start, `${start} if (this.#state === 'header') this.#filled = 0;`],
+    ],
+    [
+      'throws at half of a header',
+      'split-reads',
+      'mishandles a header',
+      [reader, start, `${start} if (this.#state === 'header') chunk.readUInt16BE(1);`],
+    ],
+    [
+      'caps messages',
+      'declared-limit',
+      'below its declared limit',
+      [link, 'this.#deps.limits.maxMessageBytes', '2 ** 24'],
+    ],
+  ])('expose framing that %s', async ([, id, message, ...edits]) => {
+    const blocks = join(plant('core/src', edits), 'building-blocks/transport/index.ts');
+    await expectFailure(await transportCases([['index.ts', '@smalti/core/transport', blocks]]), id, message);
+  });
+
+  it('pass the template on Unix sockets, and skip no case', async () => {
+    const folder = plant(TRANSPORT_TEMPLATE, [
+      ['index.ts', 'const [, host, port]', 'return { path: address }; const [, host, port]'],
+    ]);
+    const { tcpTransport } = await import(join(folder, 'index.ts'));
+    const factory = socketTransport({
+      open: tcpTransport,
+      listen: (name, directory) => join(directory, `${name}.sock`),
+    });
+    const { cases } = await reportOf(transportSuite(factory));
+    expect(cases.filter(({ outcome }) => outcome !== 'passed')).toEqual([]);
+  });
+});
