@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import type { Entry } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
-import { check } from '../suite/expect.ts';
+import { ComplianceError, check } from '../suite/expect.ts';
 import { skip } from '../suite/skip.ts';
 import type { LogStoreCase } from './case-list.ts';
 import { hardState, incompressibleCommands, testGroupId } from './entries.ts';
@@ -73,8 +73,10 @@ function damageCase(id: string, title: string, bug: string, damage: Damage): Log
     requires: ['reopen'],
     async run(fixture) {
       await damage(fixture, await writeAndClose(fixture));
-      // Any error is a refusal, including the crash of a native library.
-      const loss = await describeLoss(fixture).catch(() => null);
+      // Any error of the store is a refusal, including the crash of a native library.
+      const loss = await describeLoss(fixture).catch((error: unknown) =>
+        error instanceof ComplianceError ? Promise.reject(error) : null,
+      );
       check(loss === null, `${bug}: the store opened without an error, but ${loss}. Throw the error instead`);
     },
   };

@@ -30,7 +30,7 @@ export const getManyCases: readonly SnapshotStoreCase[] = [
     title: "if it has getMany, gives a result for each name, and does not keep the caller's buffers",
     async run(fixture) {
       const store = await fixture.open();
-      if (!supportsGetMany(store)) return;
+      if (!supportsGetMany(store)) skip('the store has no getMany');
       const kept = checkpoint(1);
       await fixture.save(store, kept);
       const names = [kept.manifest.root, unknownChunk, ...kept.chunks.keys()];
@@ -49,7 +49,7 @@ export const getManyCases: readonly SnapshotStoreCase[] = [
     requires: ['damage'],
     async run(fixture) {
       const store = await fixture.open();
-      if (!supportsGetMany(store)) return;
+      if (!supportsGetMany(store)) skip('the store has no getMany');
       const kept = checkpoint(10);
       await fixture.save(store, kept);
       await getMany(fixture, store, [...kept.chunks.keys()]);

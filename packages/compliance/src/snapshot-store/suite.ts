@@ -54,7 +54,14 @@ export function snapshotStoreSuite(
   const { seeds = 25, firstSeed = 1 } = options;
   return [
     abilityCase('snapshot-store', factory.abilities, ABILITIES),
-    ...[...basicCases, ...mediumCases, ...boundaryCases, ...getNowCases, ...getManyCases, ...hasTreeCases].map((each) =>
+    ...[
+      ...basicCases,
+      ...mediumCases,
+      ...boundaryCases,
+      ...getNowCases,
+      ...getManyCases,
+      ...hasTreeCases,
+    ].map((each) =>
       skippable({
         id: `snapshot-store/${each.id}`,
         title: each.title,

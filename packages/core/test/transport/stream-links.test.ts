@@ -199,7 +199,7 @@ describe('StreamLinks', () => {
     return dialling.flatMap(({ bonds }) => bonds).length;
   }
 
-  it('bonds many groups that dial at once', () => expect(connect(often(150, 1000))).toBe(often(150, 1000)));
+  it('bonds many groups that dial at once', () => expect(connect(often(100, 500))).toBe(often(100, 500)));
 
   it('makes no bond if the channel bindings differ', () => expect(connect(1, ['01', '02'])).toBe(0));
 

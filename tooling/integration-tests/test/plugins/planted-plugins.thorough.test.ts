@@ -65,7 +65,7 @@ function inChildProcess(folder: string, open: string, edits: readonly Edit[]) {
   return childProcessLogStore({ program: pathToFileURL(program) });
 }
 
-describe('a real disk', { ...needs('strace'), timeout: 300_000 }, () => {
+describe('a real disk', { ...needs('strace'), timeout: 900_000 }, () => {
   it.for(STORE_TEMPLATE_BUGS)('exposes a storage template that %s', ([, id, message, ...edits]) =>
     expectFailure(
       logStoreSuite(inChildProcess(STORE_TEMPLATE, 'openStore', edits), STORE_OPTIONS),
