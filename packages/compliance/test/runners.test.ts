@@ -66,8 +66,8 @@ describe('a report', () => {
     const seen: CaseReport[] = [];
     const { descriptor: plugin } = shelves().create();
     const report = await reportOf(cases, { plugin, clock: clock(), onCase: (each) => seen.push(each) });
-    expect(report).toMatchObject({ format: 1, suite: 'state-machine', plugin, failed: 1, skipped: 5 });
-    expect(report.passed).toBe(cases.length - 6);
+    expect(report).toMatchObject({ format: 1, suite: 'state-machine', plugin, failed: 1, skipped: 14 });
+    expect(report.passed).toBe(cases.length - 15);
     expect(report.cases).toEqual(seen);
     expect(report.cases.map(({ id }) => id)).toEqual(cases.map(({ id }) => id));
     expect(report.cases.find(({ outcome }) => outcome === 'failed')).toMatchObject({

@@ -86,7 +86,9 @@ async function writeAndClose(fixture: LogStoreFixture): Promise<Written> {
   const access = fixture.files;
   const { store, log } = await fixture.openLog();
   const entries = incompressibleCommands(new SimRandom('damage'), 1, ENTRY_COUNT, 100);
-  await fixture.apply(log, { kind: 'write', write: { hardState: VOTED } });
+  // A store with alternating slots takes a damaged slot for a torn write, so every slot must hold the vote.
+  for (let term = 1; term <= VOTED.term; term++)
+    await fixture.apply(log, { kind: 'write', write: { hardState: hardState(term, 'n2') } });
   for (const entry of entries) await fixture.apply(log, { kind: 'write', write: { entries: [entry] } });
   const { incarnation } = store.identity;
   await fixture.close(store);

@@ -3,6 +3,7 @@ import { itemSource } from '@smalti/core/checkpoint';
 import type { StoredCheckpoint } from '@smalti/core/internal';
 import { SimRandom } from '@smalti/simulator';
 import { check, same } from '../suite/expect.ts';
+import { skip } from '../suite/skip.ts';
 import type { AnyMachineFactory, MachineCase } from './case-list.ts';
 import { randomHistory, type Step } from './history.ts';
 import { CACHE_BYTES, formatItem, Replica, readAllItems } from './replica.ts';
@@ -87,7 +88,7 @@ class PagingTrial {
   }
 }
 
-/** Returns a case that does nothing for a state machine without `openSnapshot`. It declares no ability, so that older factories stay valid. */
+/** Returns a case that is skipped for a state machine without `openSnapshot`. It declares no ability, so that older factories stay valid. */
 function pagingCase(
   id: string,
   title: string,
@@ -100,7 +101,8 @@ function pagingCase(
     requires: ['snapshot'],
     seeded: true,
     run(factory, seed) {
-      if (new Replica(factory).snapshotMachine.openSnapshot === undefined) return;
+      if (new Replica(factory).snapshotMachine.openSnapshot === undefined)
+        skip('the state machine has no openSnapshot');
       for (const cacheBytes of caches) run(new PagingTrial(factory, seed, cacheBytes));
     },
   };

@@ -2,6 +2,7 @@ import type { AnyCheckedMachine, AnyStateMachine } from '@smalti/core';
 import { CheckedMachine, synchronous } from '@smalti/core/internal';
 import { abilityCase, undeclaredAbilities } from '../suite/abilities.ts';
 import { ComplianceError } from '../suite/expect.ts';
+import { skippable } from '../suite/skip.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
 import { basicCases } from './basic-cases.ts';
 import type { AnyMachineFactory, MachineCase } from './case-list.ts';
@@ -52,16 +53,18 @@ export function stateMachineSuite<Command, Query, Result>(
   const { seeds = 10, firstSeed = 1 } = options;
   return [
     abilityCase('state-machine', factory.abilities, ABILITIES),
-    ...[...basicCases, ...snapshotCases, ...pagingCases, ...versionCases].map((each) => ({
-      id: `state-machine/${each.id}`,
-      title: each.title,
-      requires: each.requires ?? [],
-      missing: undeclaredAbilities(each.requires ?? [], factory.abilities),
-      run: async () => {
-        const last = each.seeded ? firstSeed + seeds - 1 : firstSeed;
-        for (let seed = firstSeed; seed <= last; seed++) await runCase(factory, each, seed);
-      },
-    })),
+    ...[...basicCases, ...snapshotCases, ...pagingCases, ...versionCases].map((each) =>
+      skippable({
+        id: `state-machine/${each.id}`,
+        title: each.title,
+        requires: each.requires ?? [],
+        missing: undeclaredAbilities(each.requires ?? [], factory.abilities),
+        run: async () => {
+          const last = each.seeded ? firstSeed + seeds - 1 : firstSeed;
+          for (let seed = firstSeed; seed <= last; seed++) await runCase(factory, each, seed);
+        },
+      }),
+    ),
   ];
 }
 

@@ -72,10 +72,11 @@ export interface CaseFailure {
 /** Runs the applicable cases sequentially, and returns the failures. Use it in scripts, or to check that a planted bug is detected. */
 export async function failuresOf(cases: readonly SuiteCase[]): Promise<readonly CaseFailure[]> {
   const failures: CaseFailure[] = [];
-  for (const { id, missing, run } of cases) {
+  for (const { id, missing, run, skipReason } of cases) {
     if (missing.length > 0) continue;
     try {
       await run();
+      if (skipReason?.()) process.emitWarning(`skipped ${id}: ${skipReason()}`);
     } catch (error) {
       failures.push({ id, error });
     }

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { existsSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, renameSync } from 'node:fs';
 import {
   type AddressInfo,
   connect,
@@ -9,6 +9,7 @@ import {
   type Socket,
 } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { Server as TlsServer } from 'node:tls';
 import { skip } from '../suite/skip.ts';
 
 /** A proxy that forwards bytes in small pieces, each of which the receiver gets in a read of its own. */
@@ -17,17 +18,21 @@ export class SplittingProxy {
   maxPieceBytes = 1;
   readonly #server = createServer({ noDelay: true });
   readonly #sockets: Socket[] = [];
-  #movedPath: string | null = null;
+  /** Moves a Unix socket back to its path, which the transport may remove when it closes. */
+  #restorePath = (): void => {};
 
   /** Puts the proxy in front of the server that `address` leads to, and returns the address to dial. */
   async start(address: string, servers: readonly Server[]): Promise<string> {
+    if (servers.some((server) => server instanceof TlsServer))
+      skip('TLS delivers whole records, so no header can be split: test the framing without TLS');
     for (const place of servers.map((server) => server.address())) {
       if (typeof place === 'string') {
         if (!existsSync(place)) continue;
         // The proxy takes over the path of a Unix socket, so the form of the transport's addresses does not matter.
-        this.#movedPath = `${place.slice(0, -1)}~`;
-        renameSync(place, this.#movedPath);
-        await this.#listen({ path: place }, { path: this.#movedPath });
+        const moved = `${place.slice(0, -1)}~`;
+        renameSync(place, moved);
+        this.#restorePath = () => renameSync(moved, place);
+        await this.#listen({ path: place }, { path: moved });
         return address;
       }
       const port = new RegExp(`\\b${place?.port}\\b`);
@@ -42,7 +47,7 @@ export class SplittingProxy {
   close(): void {
     this.#server.close();
     for (const socket of this.#sockets) socket.destroy();
-    if (this.#movedPath !== null) rmSync(this.#movedPath, { force: true });
+    this.#restorePath();
   }
 
   async #listen(place: NetConnectOpts, target: NetConnectOpts): Promise<void> {
