@@ -34,7 +34,7 @@ export const KINDS: Readonly<Record<PluginKind, KindFacts>> = {
   transport: {
     title: 'how messages travel between nodes',
     example: 'tcp',
-    oldestCore: '0.1.5',
+    oldestCore: '0.1.6',
     needs: [],
     testsNeed: ['@smalti/compliance'],
     guide: 'docs/toolkit/transports.md',

@@ -210,6 +210,17 @@ describe('StreamLinks', () => {
     expect(streams.flatMap(({ destroy }, i) => (destroy.mock.calls.length > 0 ? [i] : []))).toEqual([1, 2]);
   });
 
+  it('drops the largest unauthenticated stream when all of them together have sent too much', () => {
+    const { links } = createNode();
+    const streams = [1.8e6, 2e6, 1.8e6, 1.8e6, 1.8e6].map((bytes, i) => {
+      const stream = new ManualStream();
+      links.accept(stream, `host${i}:1`);
+      stream.emit('data', new Uint8Array(bytes));
+      return stream;
+    });
+    expect(streams.map(({ destroy }) => destroy.mock.calls.length)).toEqual([0, 1, 0, 0, 0]);
+  });
+
   it('aborts a pending dial when it closes, and destroys streams that come late', async () => {
     const [dialled, accepted] = [new ManualStream(), new ManualStream()];
     const { links, clock, settle } = createNode({

@@ -7,6 +7,8 @@ import { type ByteStream, discard, StreamLink, type StreamLinkDeps } from './str
 
 const DEFAULT_BULK_WINDOW_BYTES = 256 * 1024;
 const MAX_UNAUTHENTICATED_STREAMS = 64;
+/** All unauthenticated streams together may have sent this much, which bounds their pending handshakes. */
+const MAX_UNAUTHENTICATED_BYTES = 8 * 1024 * 1024;
 
 /** The options of {@link StreamLinks}. A node passes the ports to `plugins.transport`. */
 export interface StreamLinksOptions<Stream extends ByteStream = ByteStream>
@@ -70,6 +72,7 @@ export class StreamLinks<Stream extends ByteStream = ByteStream> {
     const link = this.#createLink(address);
     link.accept(stream, this.#board.accept(link));
     this.#limitStrangers();
+    if (link.isStranger) stream.on('data', () => link.isStranger && this.#limitBytesOfStrangers());
   }
 
   /** Attaches a group. This implements `Transport.attach`. */
@@ -89,6 +92,16 @@ export class StreamLinks<Stream extends ByteStream = ByteStream> {
     this.#links.add(link);
     void link.ended.then(() => this.#links.delete(link));
     return link;
+  }
+
+  #limitBytesOfStrangers(): void {
+    const strangers = [...this.#links].filter(({ isStranger }) => isStranger);
+    const sizes = strangers.map((link) => link.received());
+    if (sizes.reduce((sum, size) => sum + size, 0) <= MAX_UNAUTHENTICATED_BYTES) return;
+    strangers[sizes.indexOf(Math.max(...sizes))]?.destroy(
+      'TOO_MANY',
+      `unauthenticated connections have sent more than ${MAX_UNAUTHENTICATED_BYTES} bytes: something other than a member is connecting to this node`,
+    );
   }
 
   /** Drops the oldest unauthenticated stream of the host that has most of them, so that one host cannot lock the members out. */
