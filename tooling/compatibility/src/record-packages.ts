@@ -23,7 +23,7 @@ const OMITTED_PACKAGES = [
   'create-smalti-plugin',
 ];
 
-/** Archives the packages as they were published, without sources and source maps. */
+/** Archives the packages as they were built, without bundling, sources and source maps. */
 export async function recordPackages(release: Release, source: string): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'smalti-packages-'));
   const repository = readRepository(source);
@@ -35,7 +35,10 @@ export async function recordPackages(release: Release, source: string): Promise<
     for (const name of ['bin', 'dist'].filter((part) => (each.manifest.files as string[]).includes(part))) {
       cpSync(join(source, each.folder, name), join(to, name), { recursive: true, filter: isNeeded });
     }
-    writeFileSync(join(to, 'package.json'), `${JSON.stringify(publicManifest(repository, each), null, 2)}\n`);
+    writeFileSync(
+      join(to, 'package.json'),
+      `${JSON.stringify(publicManifest(repository, each, false), null, 2)}\n`,
+    );
   }
   pack(folder, recordedFile(release, 'packages.tar.gz'));
   rmSync(folder, { recursive: true });

@@ -23,7 +23,7 @@ export function readPublicDeclaration(file) {
       // The same holds for members under internal symbols, because each copy would declare symbols of its own.
       .replace(/\bconst (\w+): unique symbol;/g, "const $1: '@smalti/$1';")
       // Only generated code refers to the types of protobufjs, which is bundled and therefore not installed.
-      .replace(/^import .*['"]protobufjs/gm, '// @ts-ignore\n$&')
+      .replace(/^import .*['"]protobufjs/gm, '// @ts-ignore The types of protobufjs are optional.\n$&')
   );
 }
 

@@ -66,4 +66,6 @@ it('a second run tags what the first has published, and no run releases a develo
   await completeRelease([release], checkout, env, upload);
   expect(git('tag')).toBe('own-a@1.0.0');
   expect(upload).toHaveBeenCalledOnce();
+  git('add', 'a');
+  await expect(completeRelease([release], checkout, env, upload)).rejects.toThrow('commit them first');
 }, 180_000);

@@ -30,18 +30,22 @@ export async function completeRelease(
     console.log('there is nothing to publish: the packages have development versions');
     return;
   }
+  const git = (...args: string[]): string =>
+    execFileSync('git', args, { cwd: checkout, env, encoding: 'utf8' });
+  const changes = git('status', '--short', '--untracked-files=no');
+  if (changes !== '') throw new Error(`the tags would lack these changes, so commit them first:\n${changes}`);
   const missing = await findUnpublished(packages, env);
   if (missing.length > 0) await publishMissing(missing);
   else console.log('there is nothing to publish: npm has these versions');
   // Changesets reports new tags to its GitHub action. It ignores a failure of git, so its exit code proves nothing.
   spawnSync(process.execPath, [CHANGESET, 'git-tag'], { cwd: checkout, env, stdio: 'inherit' });
-  const tags = execFileSync('git', ['tag'], { cwd: checkout, env, encoding: 'utf8' }).split('\n');
+  const tags = git('tag').split('\n');
   const untagged = packages
     .map(({ name, version }) => `${name}@${version}`)
     .find((tag) => !tags.includes(tag));
   if (untagged !== undefined)
     throw new Error(
-      `the packages are published, but the tag ${untagged} is missing; check git's user.name and user.email, run "git fetch --tags", and run this command again`,
+      `the packages are published, but the tag ${untagged} is missing; check git's user.name and user.email, run "git fetch --tags", and run this command again on this commit`,
     );
 }
 

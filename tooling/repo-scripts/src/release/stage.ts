@@ -61,7 +61,11 @@ export async function stagePackages(
 }
 
 /** Builds the manifest that is published. */
-export function publicManifest({ root, catalogs, packages }: Repository, each: Package): Manifest {
+export function publicManifest(
+  { root, catalogs, packages }: Repository,
+  each: Package,
+  isBundled = true,
+): Manifest {
   const fromRoot = each.manifest.name === BUNDLE ? BUNDLE_FIELDS.map((field) => [field, root[field]]) : [];
   const manifest: Manifest = { ...each.manifest, ...Object.fromEntries(fromRoot) };
   const versions = new Map(packages.map(({ manifest: { name, version } }) => [name, String(version)]));
@@ -74,7 +78,7 @@ export function publicManifest({ root, catalogs, packages }: Repository, each: P
   };
   const resolved = DEPENDENCY_FIELDS.filter((field) => manifest[field] !== undefined).map((field) => {
     const ranges = Object.entries(manifest[field] as Record<string, string>)
-      .filter(([name]) => name !== INCLUDED_LIBRARY)
+      .filter(([name]) => !isBundled || name !== INCLUDED_LIBRARY)
       .map(([name, range]) => [name, rangeOf(name, range)]);
     return [field, Object.fromEntries(ranges)];
   });
