@@ -1,6 +1,5 @@
 import type { NodeDeps } from '@smalti/node';
-import { INCLUDES_TRANSPORT } from '@smalti/node/internal';
-import { wsTransport } from '@smalti/transport-ws';
+import { INCLUDES_TRANSPORT, isTransportPlugin } from '@smalti/node/internal';
 import { runAdmin } from './admin/run-admin.ts';
 import { runBackup, runVerify } from './backup/run-backup.ts';
 import { runRestore } from './backup/run-restore.ts';
@@ -60,7 +59,7 @@ export async function runCommand(deps: NodeDeps): Promise<void> {
       },
     },
     output,
-    { [INCLUDES_TRANSPORT]: (deps.plugins?.transport ?? wsTransport) !== wsTransport },
+    { [INCLUDES_TRANSPORT]: isTransportPlugin(deps.plugins?.transport) },
   );
   // Keep an exit code that is already set, which happens if the result could not be written.
   process.exitCode = code === ExitCode.done ? (process.exitCode ?? code) : code;

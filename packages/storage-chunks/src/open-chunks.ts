@@ -79,6 +79,9 @@ export function openChunks(
   return openStore(openSteps(given), given, { full: fullError, failed: diskFailedError }, done);
 }
 
+// A node recognizes its default plugin by this mark, even if it comes from another copy of this package.
+Object.defineProperty(openChunks, Symbol.for('@smalti/built-in'), { value: openChunks });
+
 /**
  * Returns the owner of the checkpoints in a directory, or null if it has none. It takes no lock and changes nothing, so tools can
  * use it on the directory of any node.

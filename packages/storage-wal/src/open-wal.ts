@@ -87,6 +87,9 @@ export function openWal(
   );
 }
 
+// A node recognizes its default plugin by this mark, even if it comes from another copy of this package.
+Object.defineProperty(openWal, Symbol.for('@smalti/built-in'), { value: openWal });
+
 /**
  * Returns the owner of the log in a directory, or null if there is no log. It takes no lock and changes nothing, so tools can use
  * it on the directory of any node.

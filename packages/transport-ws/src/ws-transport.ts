@@ -252,3 +252,6 @@ export async function wsTransport(options: WsTransportOptions): Promise<WsTransp
   await transport.listen(options);
   return transport;
 }
+
+// A node recognizes its default plugin by this mark, even if it comes from another copy of this package.
+Object.defineProperty(wsTransport, Symbol.for('@smalti/built-in'), { value: wsTransport });

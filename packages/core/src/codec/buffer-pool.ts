@@ -1,6 +1,7 @@
+import { sharedState } from '../vocabulary/shared-state.ts';
 import { HEADROOM_BYTES, viewWithHeadroom } from './headroom.ts';
 
-/** A pool keeps at most this many bytes of buffers that nobody uses. */
+/** A pool keeps at most this many bytes of unused buffers. */
 const MAX_SPARE_BYTES = 16 * 1024 * 1024;
 /** Released bytes are overwritten with this value, so that a use after the release fails at once, and not only after a reuse. */
 const RELEASED_BYTE = 0xdb;
@@ -13,8 +14,11 @@ interface Usage {
   recycle(): void;
 }
 
-const usages = new WeakMap<ArrayBufferLike, Usage>();
-const borrowers = new WeakSet<AnyFunction>();
+// Both are shared together: a borrower that did not know a buffer's usage could not retain the buffer.
+const { usages, borrowers } = sharedState('pooledBuffers', {
+  usages: new WeakMap<ArrayBufferLike, Usage>(),
+  borrowers: new WeakSet<AnyFunction>(),
+});
 
 /** A loan allocates arrays from a {@link BufferPool}, and releases them together. */
 export interface BufferLoan {

@@ -13,6 +13,7 @@ import type {
 import { BUILT_IN_STORES, type StoreRecord } from '@smalti/raft/internal';
 import { chunkFiles, openChunks } from '@smalti/storage-chunks';
 import { openWal, type WalOptions, walFiles } from '@smalti/storage-wal';
+import { isBuiltInPlugin } from '../plugins/kinds.ts';
 import type { NodePlugins } from '../plugins/node-plugins.ts';
 import { makeDirectory } from './create.ts';
 import { FileWatch, type WatchPorts } from './file-watch.ts';
@@ -114,7 +115,7 @@ export class DirectoryStores {
   ): Promise<LogStore> {
     const { node, accept = () => {}, progress = () => {}, wal = {} } = given;
     const factory = this.#plugins.given.logStore ?? openWal;
-    const isBuiltIn = factory === openWal;
+    const isBuiltIn = isBuiltInPlugin(factory);
     const recorded = await this.#readRecord('logStore', directory, isBuiltIn);
     if (!isBuiltIn && this.#access?.readOnly !== 'shared' && !this.#isLocked) await refuseLocked(directory);
     const isCopied =
@@ -144,7 +145,7 @@ export class DirectoryStores {
   async openCheckpoints(platform: Platform, owner: CheckpointStoreContext['owner']): Promise<SnapshotStore> {
     const directory = join(this.#dataDir, NODE_FOLDERS.checkpoints);
     const given = this.#plugins.given.checkpointStore ?? openChunks;
-    const isBuiltIn = given === openChunks;
+    const isBuiltIn = isBuiltInPlugin(given);
     if (this.#access === undefined) await makeDirectory(directory);
     const recorded = await this.#readRecord('checkpointStore', directory, isBuiltIn);
     const factory =

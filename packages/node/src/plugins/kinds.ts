@@ -140,3 +140,8 @@ function checkArchive(value: unknown): CheckpointArchive {
   if (!Array.isArray(warnings ?? [])) throw new RangeError('must have no warnings, or a list of them');
   return value as CheckpointArchive;
 }
+
+/** Returns true for `openWal`, `openChunks` and `wsTransport` of any copy of their packages, but not for a wrapper. */
+export function isBuiltInPlugin(factory: unknown): boolean {
+  return typeof factory === 'function' && Reflect.get(factory, Symbol.for('@smalti/built-in')) === factory;
+}

@@ -1,4 +1,5 @@
 import { checkOptions } from '@smalti/core/internal';
+import { isBuiltInPlugin } from '../plugins/kinds.ts';
 import { readConfig } from './config-file.ts';
 import type { Environment } from './environment.ts';
 import { checked, type Flags } from './flag-values.ts';
@@ -23,8 +24,7 @@ export const INCLUDES_TRANSPORT = 'includes transport';
 
 /** Returns true unless the transport is absent or the built-in one, whose addresses are `host:port`. */
 export function isTransportPlugin(transport: unknown): boolean {
-  // Importing `wsTransport` for a comparison would load it into processes that open no port.
-  return transport != null && (transport as { readonly name?: unknown }).name !== 'wsTransport';
+  return transport !== undefined && !isBuiltInPlugin(transport);
 }
 
 /** A value as it was given. */

@@ -33,8 +33,10 @@ const MUTATING_SNAPSHOT_METHODS: ReadonlySet<PropertyKey> = new Set(['stored']);
 const targetByProxy = new WeakMap<object, object>();
 
 /**
- * Returns the state machine for a sync strategy. The contract's mutating methods throw `SYNC_REFUSED`. With paging, the other members and
- * those of its snapshots throw `OFFLINE` from a failed read until the repair, even if the machine has caught the error.
+ * Returns the state machine for a sync strategy. The contract's mutating methods throw `SYNC_REFUSED`.
+ *
+ * A paged machine can fail to read a chunk, and may catch that error. Until the chunk is repaired, all members of the machine and of its
+ * snapshots throw `OFFLINE`.
  */
 export function guardedMachine(machine: AnyCheckedMachine): AnyStateMachine {
   return createGuardProxy(machine.inner, MUTATING_METHODS, machine);

@@ -1,6 +1,7 @@
 import { ByteReader, DecodeError } from '../../codec/byte-reader.ts';
 import { ByteWriter } from '../../codec/byte-writer.ts';
 import { fromHex, toHex } from '../../codec/hex.ts';
+import { sharedState } from '../../vocabulary/shared-state.ts';
 
 /**
  * The parameters that determine how a state is split into chunks. The checkpoint marker entry carries these parameters, so that all
@@ -71,12 +72,15 @@ export const DEFAULT_CHECKPOINT_FORMAT: CheckpointFormat = Object.freeze({
  * Chunks average 16 KiB, and values of up to 32 KiB share a chunk with others. Each chunk has a fixed cost to write, fetch, store and
  * read, equal to that of a few KiB of data. With smaller chunks, a state of small values would have millions of chunks.
  */
-export const NODE_CHECKPOINT_FORMAT: CheckpointFormat = Object.freeze({
-  version: CHECKPOINT_VERSION,
-  minBytes: 8 * 1024,
-  targetBytes: 16 * 1024,
-  maxBytes: 32 * 1024,
-});
+export const NODE_CHECKPOINT_FORMAT: CheckpointFormat = sharedState(
+  'nodeCheckpointFormat',
+  Object.freeze({
+    version: CHECKPOINT_VERSION,
+    minBytes: 8 * 1024,
+    targetBytes: 16 * 1024,
+    maxBytes: 32 * 1024,
+  }),
+);
 
 /**
  * The lower limit for node sizes. At this size an inner node holds at least two entries, so that each tree level has fewer nodes than
