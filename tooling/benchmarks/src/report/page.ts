@@ -84,21 +84,41 @@ function ratioRows(result: Result): string[] {
   return rows.map((cells, i) => `| ${i === 0 ? workload : ''} | ${cells} |`);
 }
 
-const README_SENTENCE = /Write throughput is [^:]+ with a single connection/;
+const WRITES_SENTENCE = /Write throughput is [^:]+ with a single connection/;
+/** The rows of the README's table of catch-ups: each label, with its benchmark and test case. */
+const README_CATCH_UPS = [
+  ['a new member, 90 MB', 'join-link', ''],
+  ['a member that missed 20,000 updates of 900 MB', 'return', 'a return, '],
+  ['the same, after the logs were compacted', 'return', 'a return after compaction, '],
+] as const;
+
+function replaceInReadme(readme: string, place: RegExp, text: string): string {
+  if (place.test(readme)) return readme.replace(place, text);
+  throw new Error(`the README has no place for figures; it needs text that matches ${place}`);
+}
+
+/** Returns the README with the page's ratios for catch-up. @throws Error if the README lacks a row of their table. */
+export function withCatchUpRatios(readme: string, results: readonly Result[]): string {
+  return README_CATCH_UPS.reduce((text, [label, row, prefix]) => {
+    const headlines = results.filter(({ name }) => name === row).flatMap(listHeadlines);
+    const cells = ['100 Mbit/s', '1 Gbit/s'].map((link) => {
+      const headline = headlines.find(({ line }) => line === prefix + link);
+      return headline === undefined ? 'unknown' : describeFaster('Smalti', 'etcd', headline.ratio);
+    });
+    return replaceInReadme(text, new RegExp(`${label} \\|.*`), `${label} | ${cells.join(' | ')} |`);
+  }, readme);
+}
 
 /** Returns the README with the page's ratios for writes. @throws Error if the README lacks the sentence that quotes them. */
 export function withWriteRatios(readme: string, results: readonly Result[]): string {
-  if (!README_SENTENCE.test(readme))
-    throw new Error(
-      `the README has no place for figures; it needs a sentence that matches ${README_SENTENCE}`,
-    );
   const headlines = results.filter(({ name }) => name === 'set').flatMap(listHeadlines);
   const range = (lines: RegExp): string => {
     const ratios = headlines.filter(({ line }) => lines.test(line)).map(({ ratio }) => ratio);
     return [...new Set([Math.min(...ratios), Math.max(...ratios)].map(formatRatio))].join(' to ');
   };
-  return readme.replace(
-    README_SENTENCE,
+  return replaceInReadme(
+    readme,
+    WRITES_SENTENCE,
     `Write throughput is ${range(/ connections/)} times etcd's with many connections, and ${range(/^1 connection/)} times with a single connection`,
   );
 }

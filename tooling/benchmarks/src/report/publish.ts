@@ -3,7 +3,13 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../systems/smalti.ts';
 import { chart } from './chart.ts';
-import { PUBLISHED_ROWS, type PublishedResult, withFigures, withWriteRatios } from './page.ts';
+import {
+  PUBLISHED_ROWS,
+  type PublishedResult,
+  withCatchUpRatios,
+  withFigures,
+  withWriteRatios,
+} from './page.ts';
 
 export const PAGE_PATH = join(ROOT, 'docs/reference/benchmarks.md');
 const CHART_PATH = join(ROOT, 'docs/reference/benchmarks.svg');
@@ -21,5 +27,8 @@ export function* renderFiles(results: readonly PublishedResult[]): Generator<[pa
   yield [RESULTS_PATH, results.map((result) => `${JSON.stringify(result)}\n`).join('')];
   yield [PAGE_PATH, withFigures(readFileSync(PAGE_PATH, 'utf8'), results)];
   yield [CHART_PATH, chart(results.filter(({ name }) => PUBLISHED_ROWS.includes(name)))];
-  yield [README_PATH, withWriteRatios(readFileSync(README_PATH, 'utf8'), results)];
+  yield [
+    README_PATH,
+    withCatchUpRatios(withWriteRatios(readFileSync(README_PATH, 'utf8'), results), results),
+  ];
 }
