@@ -1,8 +1,10 @@
+import { sharedState } from '../vocabulary/shared-state.ts';
+
 /** The maximum size of the headers prepended to an outgoing message. Those headers identify the message's sync strategy and its group. */
 export const HEADROOM_BYTES = 160;
 
 /** The arrays whose headroom is still unused. */
-const arraysWithHeadroom = new WeakSet<Uint8Array>();
+const arraysWithHeadroom = sharedState('arraysWithHeadroom', new WeakSet<Uint8Array>());
 
 /**
  * Allocates an array for a large message, with headroom in front of it. Lower layers can then prepend their headers without copying the

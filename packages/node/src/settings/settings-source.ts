@@ -24,7 +24,7 @@ export const INCLUDES_TRANSPORT = 'includes transport';
 
 /** Returns true unless the transport is absent or the built-in one, whose addresses are `host:port`. */
 export function isTransportPlugin(transport: unknown): boolean {
-  return transport !== undefined && !isBuiltInPlugin(transport);
+  return transport != null && !isBuiltInPlugin(transport);
 }
 
 /** A value as it was given. */

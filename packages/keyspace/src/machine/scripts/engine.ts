@@ -1,15 +1,24 @@
+import { brand } from '@smalti/core/internal';
 import type { KvResult } from '../../operation/result.ts';
 import type { KvMachine } from '../machine.ts';
 import type { KvStep } from '../types.ts';
 
 /** Thrown to stop a script. The whole command then has no effect, and `message` is the error that the client receives. */
-export class ScriptAborted extends Error {}
+export class ScriptAborted extends Error {
+  static {
+    brand(ScriptAborted, 'ScriptAborted');
+  }
+}
 
 /** The limits that are higher for a slow script. */
 export const SCRIPT_LIMITS = ['time', 'work', 'size', 'memory'] as const;
 
 /** Thrown when a script exceeds one of {@link SCRIPT_LIMITS}. */
 export class ScriptOverLimit extends ScriptAborted {
+  static {
+    brand(ScriptOverLimit, 'ScriptOverLimit');
+  }
+
   readonly limit: (typeof SCRIPT_LIMITS)[number];
 
   constructor(limit: ScriptOverLimit['limit'], reason: string) {
