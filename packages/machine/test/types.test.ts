@@ -8,6 +8,7 @@ import {
   type InputSchema,
   type MachineDefinition,
   mapOf,
+  type ServiceDefinition,
 } from '../src/index.ts';
 
 const parsed: InputSchema<string, number> = {
@@ -29,6 +30,24 @@ describe('the types of defineMachine', () => {
     type AnyCommand = CommandDeclaration<typeof state>;
     expectTypeOf<InputOf<AnyCommand>>().toBeNever();
     expectTypeOf<Calls<typeof machine>[0]>().toExtend<CallsOf<{ echo: AnyCommand }, 'o'>>();
+  });
+
+  it('lets a generic function pass on a name with its input', () => {
+    type Both = { add(state: unknown, n: number): void; say(state: unknown, text: string): void };
+    const encode = <N extends keyof Both>(
+      machine: MachineDefinition<Both, Both>,
+      service: ServiceDefinition<Both, Both>,
+      name: N,
+      input: InputOf<Both[N]>,
+    ) => [
+      machine.command(name, input),
+      machine.query(name, input),
+      service.command(name, input),
+      service.query(name, input),
+    ];
+    expectTypeOf(encode<'add'>)
+      .parameter(3)
+      .toBeNumber();
   });
 
   it('infers the input and result of every form of handler', () => {
