@@ -26,6 +26,12 @@ export interface ArchivedCheckpoint {
   readonly root: ChunkName;
   /** The first 16 hex digits of the manifest's SHA-256. */
   readonly checksum: string;
+  /** The id of the epoch that contains `index`. Only a checkpoint in layout 2 has this field and the next two. */
+  readonly epoch?: string;
+  /** How far group time was ahead of calendar time at that index, in milliseconds. */
+  readonly leadMs?: number;
+  /** The size of the state. */
+  readonly stateBytes?: number;
 }
 
 export type GenerationName = Pick<ArchivedCheckpoint, 'cluster' | 'generation'>;

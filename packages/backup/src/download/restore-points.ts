@@ -1,4 +1,5 @@
 import { type ClusterId, type Entry, EntryKind, SmaltiError } from '@smalti/core';
+import type { ClusterOrigin } from '@smalti/core/internal';
 import { type ArchiveClient, forEachConcurrently } from '../archive/archive-client.ts';
 import { type ArchivedCheckpoint, listCheckpoints, totalBytes } from '../archive/layout.ts';
 import {
@@ -56,6 +57,10 @@ interface RestorableSpan extends RestorableRange {
 export class ArchivedHistory {
   /** Eight hex digits that select this history. */
   readonly name: string;
+  readonly host: string | null = null;
+  readonly origin: ClusterOrigin | null = null;
+  readonly branchedAt: LogPoint | null = null;
+  readonly lateOld: ArchivedHistory | null = null;
   /** In ascending order of log index and then of generation. */
   readonly checkpoints: readonly ArchivedCheckpoint[];
   readonly #client: ArchiveClient;
@@ -304,6 +309,8 @@ export class ArchivedHistory {
 export interface ArchivedCluster {
   readonly cluster: ClusterId;
   readonly time: number;
+  readonly hosts?: readonly string[];
+  readonly origin?: ClusterOrigin | null;
 }
 
 /**
