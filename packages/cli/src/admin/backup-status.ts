@@ -7,11 +7,16 @@ import {
 import type { Body } from '../requests/http-request.ts';
 import { printable, showDuration } from '../terminal/format.ts';
 
-/** Describes the backups in one line, followed by a line for each warning. Returns an empty string if no node is known to have an archive. */
+/** Describes the backups in one line, followed by a line for each note and warning. Returns an empty string if no node is known to have an archive. */
 export function showBackupStatus(statuses: readonly Body[]): string {
   const report = summarizeBackups(statuses);
   if (report === null) return '';
-  const lines = [stateLine(report), ...report.warnings.map((text) => `backup warning: ${text}`)];
+  const { history, waitsFor, advice, warnings } = report;
+  const lines = [stateLine(report)];
+  if (history != null) lines.push(`backup history: ${history}`);
+  if (waitsFor != null) lines.push(`backups still use layout 1: ${waitsFor}`);
+  if (advice != null) lines.push(`backup advice: ${advice}`);
+  lines.push(...warnings.map((text) => `backup warning: ${text}`));
   return `\n${lines.map(printable).join('\n')}\n`;
 }
 

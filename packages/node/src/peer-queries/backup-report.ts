@@ -1,6 +1,6 @@
 import type { NodeService } from '../service/node-service.ts';
 import { byName } from '../view/natural-order.ts';
-import type { ArchiveReport, BackupReport } from '../view/view.ts';
+import type { ArchiveNotes, ArchiveReport, BackupReport } from '../view/view.ts';
 import { ANSWER_TIMEOUT_MS, parseAnswer } from './answers.ts';
 
 /** The request with which a node asks a peer for its {@link ArchiveReport}. */
@@ -31,6 +31,7 @@ export function archiveReport({ archive }: Pick<NodeService, 'archive'>): Archiv
     ageMs,
     error: error === null ? null : shorten(error),
     warnings: [...warnings.slice(0, MAX_WARNINGS).map(shorten), ...rest],
+    ...pickNotes(archive.status),
   };
 }
 
@@ -64,6 +65,7 @@ export function backupReport(leader: string | null, nodes: readonly ArchiveOfNod
     ageMs,
     reason: error,
     warnings: [...archive.warnings, ...votersWithoutArchive(nodes)],
+    ...pickNotes(archive),
   };
 }
 
@@ -87,6 +89,13 @@ export async function askForBackups(
   );
   const isVoter = members.some(({ id, role }) => id === self && role === 'voter');
   return backupReport(leader, [{ id: self, isVoter, archive: archiveReport(service) }, ...others]);
+}
+
+function pickNotes({ history, waitsFor, advice }: ArchiveNotes): ArchiveNotes {
+  const notes = Object.entries({ history, waitsFor, advice });
+  return Object.fromEntries(
+    notes.flatMap(([name, text]) => (typeof text === 'string' ? [[name, shorten(text)]] : [])),
+  );
 }
 
 function votersWithoutArchive(nodes: readonly ArchiveOfNode[]): string[] {

@@ -192,6 +192,9 @@ export function oneOf<const T extends string>(words: readonly T[]): Check<T> {
   };
 }
 
+/** A config file may give the layout as a number. */
+export const archiveLayout: Check<'auto' | '2'> = (value) => oneOf(['auto', '2'])(value === 2 ? '2' : value);
+
 export const eventFlags: Check<string> = (value) => {
   const flags = typeof value === 'string' ? normalizeEventFlags(value) : null;
   if (flags === null) throw new RangeError('must consist of the characters KEAg$lshzxtn, such as KEA');

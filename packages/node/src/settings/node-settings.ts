@@ -16,7 +16,7 @@ import { UsageError } from './usage-error.ts';
 
 const TICKET_CLAIM_SETTINGS = ['ticketIssuer', 'ticketAudience', 'ticketClientId'] as const;
 const AUTOPILOT_SETTINGS = ['maxVoters', 'promoteAfterMs', 'replaceAfterMs', 'forgetAfterMs'] as const;
-const ARCHIVE_SETTINGS = ['archiveEveryMs', 'archiveGenerations', 'archiveDays'] as const;
+const ARCHIVE_SETTINGS = ['archiveEveryMs', 'archiveGenerations', 'archiveDays', 'archiveLayout'] as const;
 
 /**
  * Returns the settings of `smalti node`.

@@ -522,6 +522,13 @@ export const SETTINGS = {
     defaultText: '7',
     help: 'The number of previous days for which the archive also keeps the last checkpoint of the day.',
   },
+  archiveLayout: {
+    flag: 'archive-layout',
+    option: 'archiveLayout',
+    type: valueType(checks.archiveLayout, 'layout', "'auto' | '2'"),
+    defaultText: 'auto',
+    help: 'With 2, the group switches to layout 2 of the archive although another cluster uses the same location. Releases up to 0.6.0 then refuse to restore from that location.',
+  },
   scriptTimeLimitMs: {
     flag: 'script-time-limit',
     option: 'scriptTimeLimitMs',

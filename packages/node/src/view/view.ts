@@ -27,8 +27,15 @@ export interface ClusterView {
   readonly rehearsal: DemoView | null;
 }
 
+/** The fields of `ArchiveStatus` that describe the history and the layout. A report omits those that are null. */
+export interface ArchiveNotes {
+  readonly history?: string | null;
+  readonly waitsFor?: string | null;
+  readonly advice?: string | null;
+}
+
 /** The state of a cluster's backups to its archive. Its texts may come from the object store. */
-export interface BackupReport {
+export interface BackupReport extends ArchiveNotes {
   /** `pending` means that the leader knows no backup yet, and no attempt has failed. `unknown` means that no leader has reported. */
   readonly state: 'good' | 'pending' | 'failing' | 'unknown';
   readonly location: string;
@@ -41,7 +48,7 @@ export interface BackupReport {
 }
 
 /** A node's report on its own archive. The fields are those of `ArchiveStatus`. */
-export interface ArchiveReport {
+export interface ArchiveReport extends ArchiveNotes {
   readonly location: string;
   readonly ageMs: number | null;
   readonly error: string | null;

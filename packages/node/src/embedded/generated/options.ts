@@ -54,6 +54,8 @@ export interface MemberOptions extends ServerOptions {
   readonly archiveGenerations?: number;
   /** The number of previous days for which the archive also keeps the last checkpoint of the day. Default: 7. */
   readonly archiveDays?: number;
+  /** With 2, the group switches to layout 2 of the archive although another cluster uses the same location. Releases up to 0.6.0 then refuse to restore from that location. Default: auto. */
+  readonly archiveLayout?: 'auto' | '2';
   /** How long a Lua script may run while this node leads, such as 3s; at most 4s. All writes wait meanwhile. Default: 2000, or a quarter of electionMinMs if that is more. */
   readonly scriptTimeLimitMs?: number | string;
   /** Refuse a client's call of a defined machine if this node cannot check it with its schema, as with some calls of clients up to release 0.5.0. By default such a call passes with a warning. */
