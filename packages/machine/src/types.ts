@@ -227,24 +227,23 @@ export interface MachineDefinition<Commands = unknown, Queries = unknown> {
     /** The type of the declared queries. */
     readonly queries: Queries;
   };
-  // Each method has two overloads, because TypeScript cannot compare a generic `InputOf` alone with that of another copy of this package.
   /**
    * Validates and encodes a call of a command, for `group.execute`.
    * @throws SmaltiError `BAD_OPTION` for an unknown name or an invalid input; `ENCODING` if the input cannot be encoded.
    */
+  command<Name extends keyof Commands & string>(name: Name, input: InputOf<Commands[Name]>): MachineCommand;
+  /** This equivalent overload lets TypeScript compare definitions from two copies of this package. */
   command<Name extends keyof Commands & string>(
     name: Name,
     input: { [Each in keyof Commands]: InputOf<Commands[Each]> }[Name],
   ): MachineCommand;
-  /** Encodes a call of a command whose name has a generic type. */
-  command<Name extends keyof Commands & string>(name: Name, input: InputOf<Commands[Name]>): MachineCommand;
   /** Validates and encodes a call of a query, for `group.query`. It throws like {@link command}. */
+  query<Name extends keyof Queries & string>(name: Name, input: InputOf<Queries[Name]>): MachineQuery;
+  /** This equivalent overload lets TypeScript compare definitions from two copies of this package. */
   query<Name extends keyof Queries & string>(
     name: Name,
     input: { [Each in keyof Queries]: InputOf<Queries[Each]> }[Name],
   ): MachineQuery;
-  /** Encodes a call of a query whose name has a generic type. */
-  query<Name extends keyof Queries & string>(name: Name, input: InputOf<Queries[Name]>): MachineQuery;
 }
 
 /** One async function for each declared command or query. */

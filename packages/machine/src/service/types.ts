@@ -232,25 +232,25 @@ export interface ServiceDefinition<Commands = unknown, Queries = unknown>
    */
   command<Name extends keyof Commands & string>(
     name: Name,
-    input: { [Each in keyof Commands]: InputOf<Commands[Each]> }[Name],
+    input: InputOf<Commands[Name]>,
     options?: CallerOptions,
   ): MachineCommand;
-  /** Encodes a call of a command whose name has a generic type. */
+  /** This equivalent overload lets TypeScript compare definitions from two copies of this package. */
   command<Name extends keyof Commands & string>(
     name: Name,
-    input: InputOf<Commands[Name]>,
+    input: { [Each in keyof Commands]: InputOf<Commands[Each]> }[Name],
     options?: CallerOptions,
   ): MachineCommand;
   /** Encodes a call of a query, for `group.query`. It throws like {@link command}. */
   query<Name extends keyof Queries & string>(
     name: Name,
-    input: { [Each in keyof Queries]: InputOf<Queries[Each]> }[Name],
+    input: InputOf<Queries[Name]>,
     options?: CallerOptions,
   ): MachineQuery;
-  /** Encodes a call of a query whose name has a generic type. */
+  /** This equivalent overload lets TypeScript compare definitions from two copies of this package. */
   query<Name extends keyof Queries & string>(
     name: Name,
-    input: InputOf<Queries[Name]>,
+    input: { [Each in keyof Queries]: InputOf<Queries[Each]> }[Name],
     options?: CallerOptions,
   ): MachineQuery;
   /** Returns the scheduled tasks of a group that runs this service. */
