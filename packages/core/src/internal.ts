@@ -84,6 +84,7 @@ export {
   type Skip,
   sameEntry,
 } from './formats/skip.ts';
+export type { Ancestry, AncestryPort, ClusterOrigin, Epoch } from './host/ancestry.ts';
 export { checkedLogStore } from './host/checked-plugins/checked-log-store.ts';
 export {
   CheckedMachine,

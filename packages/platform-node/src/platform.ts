@@ -1,3 +1,4 @@
+import { hostname } from 'node:os';
 import {
   type Clock,
   type Compressor,
@@ -33,6 +34,8 @@ export interface NodePlatform {
   readonly logger: Logger;
   /** Receives the node's metrics. */
   readonly meter: Meter;
+  /** The name of the host, which an archive shows as the writer of a history. Always set by {@link nodePlatform}. */
+  readonly host?: string | undefined;
   /** Always set by {@link nodePlatform}. */
   readonly compressor?: Compressor;
   /**
@@ -83,6 +86,7 @@ export function nodePlatform(options: NodePlatformOptions = {}): NodePlatform {
     hasher: nodeHasher,
     logger: toLogger(options.logger),
     meter: meter === silentMeter ? meter : safeMeter(meter),
+    host: hostname(),
     compressor: nodeCompressor,
     watchdog: vmWatchdog,
     heap: processHeap,

@@ -1,4 +1,5 @@
 /** These exports exist for Smalti's own packages, and may change in any release. */
+export { leadChangeOf } from './engine/log/records.ts';
 export { mayHaveProtocol1Member, readBriefStatus } from './group/group.ts';
 export {
   checkFactory,
@@ -17,3 +18,4 @@ export {
   STORE_PATHS,
   type StoreRecord,
 } from './plugins/store-record.ts';
+export { appendOrigin } from './recovery/append-origin.ts';

@@ -14,6 +14,8 @@ export interface Platform {
   readonly logger: Logger;
   /** Receives the node's metrics. */
   readonly meter: Meter;
+  /** The name of the host, which an archive shows as the writer of a history. Default: the node's id. */
+  readonly host?: string | undefined;
   /** Without a compressor, the node neither sends nor receives compressed data. */
   readonly compressor?: Compressor;
   /**

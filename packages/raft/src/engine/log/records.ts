@@ -1,0 +1,152 @@
+import {
+  ByteReader,
+  ByteWriter,
+  type ClusterId,
+  type Entry,
+  EntryKind,
+  fromHex,
+  payloadOf,
+  toHex,
+} from '@smalti/core';
+import { type ClusterOrigin, type EntryDraft, type Epoch, FRAME_HEADER_BYTES } from '@smalti/core/internal';
+import { type CalendarLeadChange, decodeCalendarLeadChange } from '../time/calendar.ts';
+
+/*
+ * A log record is the payload of an `empty` entry, which releases up to 0.6.0 replicate and ignore. It is a type byte and that type's
+ * fields. Readers ignore unknown types and trailing bytes.
+ */
+
+const RECORD_TYPES = { term: 1, clock: 2, table: 3, switch: 4, origin: 5 } as const;
+const CLUSTER_ID_BYTES = 16;
+export const RECORD_RANDOM_BYTES = 16;
+export const EPOCH_ID_BYTES = 8;
+
+/** These facts would be lost when the log is compacted. A restore copies entries into another cluster, which must not adopt them. */
+interface ClusterFacts {
+  readonly cluster: ClusterId;
+  readonly leadMs: number;
+  readonly origin: ClusterOrigin | null;
+}
+
+/** The random bytes distinguish a leader from the leaders of all copies of its cluster. */
+interface LeaderFacts {
+  readonly random: Uint8Array;
+  readonly host: string;
+}
+
+export type LogRecord =
+  /** An election's entry. `jumpMs` is a jump of group time that no tick has reported. */
+  | ({ readonly type: 'term'; readonly jumpMs: number } & LeaderFacts)
+  /** A jump of group time, or a new lead, for which the state machine gets no tick. */
+  | { readonly type: 'clock'; readonly jumpMs: number; readonly lead: CalendarLeadChange | null }
+  /** The ancestry at the index `asOf`. It precedes a checkpoint's outcome. */
+  | ({ readonly type: 'table'; readonly asOf: number; readonly epochs: readonly Epoch[] } & ClusterFacts)
+  /** The switch to the archive's layout 2, which begins the first epoch. */
+  | ({ readonly type: 'switch' } & ClusterFacts & LeaderFacts)
+  | { readonly type: 'origin'; readonly cluster: ClusterId; readonly origin: ClusterOrigin | null };
+
+export function draftRecord(record: LogRecord): EntryDraft {
+  const writer = new ByteWriter().u8(RECORD_TYPES[record.type]);
+  if ('cluster' in record) writeOrigin(writer.raw(fromHex(record.cluster)), record.origin);
+  if (record.type === 'term') writer.varint(record.jumpMs).raw(record.random).text(record.host);
+  if (record.type === 'switch') writer.varint(record.leadMs).raw(record.random).text(record.host);
+  if (record.type === 'table') writeEpochs(writer.varint(record.leadMs).varint(record.asOf), record.epochs);
+  if (record.type === 'clock') {
+    writer.varint(record.jumpMs).u8(record.lead === null ? 0 : 1);
+    if (record.lead !== null) writer.varint(record.lead.leadMs).varint(record.lead.previousMs);
+  }
+  return { kind: EntryKind.empty, payload: writer.finish() };
+}
+
+/** Returns null if the entry has no record that this release can read. */
+export function recordOf(entry: Entry, onMalformed?: (error: Error) => void): LogRecord | null {
+  if (entry.kind !== EntryKind.empty || entry.frame.length === FRAME_HEADER_BYTES) return null;
+  try {
+    return readRecord(new ByteReader(payloadOf(entry)));
+  } catch (error) {
+    onMalformed?.(error as Error);
+    return null;
+  }
+}
+
+/** Returns the change of calendar time that a tick or a record logs, or null. */
+export function leadChangeOf(entry: Entry): CalendarLeadChange | null {
+  if (entry.kind === EntryKind.tick) return decodeCalendarLeadChange(payloadOf(entry));
+  const record = recordOf(entry);
+  return record?.type === 'clock' ? record.lead : null;
+}
+
+function readRecord(reader: ByteReader): LogRecord | null {
+  const readCluster = () => ({ cluster: readClusterId(reader), origin: readOrigin(reader) });
+  const readLeader = () => ({ random: reader.raw(RECORD_RANDOM_BYTES), host: reader.text() });
+  const readLead = () =>
+    reader.u8() === 0 ? null : { leadMs: reader.varint(), previousMs: reader.varint() };
+  switch (reader.u8()) {
+    case RECORD_TYPES.term:
+      return { type: 'term', jumpMs: reader.varint(), ...readLeader() };
+    case RECORD_TYPES.clock:
+      return { type: 'clock', jumpMs: reader.varint(), lead: readLead() };
+    case RECORD_TYPES.table:
+      return {
+        type: 'table',
+        ...readCluster(),
+        leadMs: reader.varint(),
+        asOf: reader.varint(),
+        epochs: readEpochs(reader),
+      };
+    case RECORD_TYPES.switch:
+      return { type: 'switch', ...readCluster(), leadMs: reader.varint(), ...readLeader() };
+    case RECORD_TYPES.origin:
+      return { type: 'origin', ...readCluster() };
+    default:
+      return null;
+  }
+}
+
+function readClusterId(reader: ByteReader): ClusterId {
+  return toHex(reader.raw(CLUSTER_ID_BYTES)) as ClusterId;
+}
+
+function writeOrigin(writer: ByteWriter, origin: ClusterOrigin | null): void {
+  writer.u8(origin === null ? 0 : 1);
+  if (origin !== null)
+    writer
+      .raw(fromHex(origin.cluster))
+      .varint(origin.index)
+      .text(origin.history ?? '');
+}
+
+function readOrigin(reader: ByteReader): ClusterOrigin | null {
+  if (reader.u8() === 0) return null;
+  return { cluster: readClusterId(reader), index: reader.varint(), history: reader.text() || null };
+}
+
+/** Each epoch is the parent of the next, so only the first parent is written. */
+function writeEpochs(writer: ByteWriter, epochs: readonly Epoch[]): void {
+  const parent = epochs[0]?.parent ?? null;
+  writer.u8(parent === null ? 0 : 1);
+  if (parent !== null) writer.raw(fromHex(parent));
+  writer.varint(epochs.length);
+  for (const { id, first, time, leadMs, previousLeadMs, jumpMs, host } of epochs) {
+    writer.raw(fromHex(id)).varint(first).varint(time);
+    writer.varint(leadMs).varint(previousLeadMs).varint(jumpMs).text(host);
+  }
+}
+
+function readEpochs(reader: ByteReader): Epoch[] {
+  const firstParent = reader.u8() === 0 ? null : toHex(reader.raw(EPOCH_ID_BYTES));
+  const epochs: Epoch[] = [];
+  for (let left = reader.varint(); left > 0; left -= 1) {
+    epochs.push({
+      id: toHex(reader.raw(EPOCH_ID_BYTES)),
+      parent: epochs.at(-1)?.id ?? firstParent,
+      first: reader.varint(),
+      time: reader.varint(),
+      leadMs: reader.varint(),
+      previousLeadMs: reader.varint(),
+      jumpMs: reader.varint(),
+      host: reader.text(),
+    });
+  }
+  return epochs;
+}
