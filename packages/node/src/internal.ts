@@ -1,6 +1,7 @@
 /** Shared with `@smalti/server` and `@smalti/cli`. These exports are not a public API and may change in any release. */
 
 export { processHeap } from '@smalti/platform-node/internal';
+export { describeCluster, describeOrigin } from './archive/archive-labels.ts';
 export { ArchiveMemory } from './archive/archive-memory.ts';
 export { Archiver, type ArchiverDeps } from './archive/archiver.ts';
 export { isS3Url, openArchive } from './archive/open-archive.ts';

@@ -6,6 +6,7 @@ import type { Platform } from '@smalti/raft';
 import type { KvEarlierBackups } from '../service/node-service.ts';
 import type { AllSettings } from '../settings/settings.ts';
 import { showCommand } from '../settings/shell-quoting.ts';
+import { describeCluster } from './archive-labels.ts';
 import { isS3Url, openArchive } from './open-archive.ts';
 
 /** The delay before a failed listing is repeated starts at the minimum, and doubles up to the maximum. */
@@ -66,13 +67,12 @@ export class EarlierBackups implements KvEarlierBackups {
     const listing = await this.#listing;
     const own = this.#ownCluster();
     const others = listing.filter(({ cluster }) => cluster !== own);
-    const newest = others.at(-1);
-    if (newest === undefined) return null;
-    const { cluster, time } = newest;
-    const more = others.length - 1;
-    const rest = more === 0 ? '' : `, and of ${more} more, which smalti verify --list shows`;
+    const [first] = others;
+    if (first === undefined) return null;
+    // The newest backup may be that of a staging copy, or of another empty cluster, so only the operator can choose.
+    const cluster = others.length === 1 ? first.cluster : null;
     return (
-      `the archive ${this.#archive.location} has backups of cluster ${cluster} (last backup ${new Date(time).toISOString()})${rest}. ` +
+      `the archive ${this.#archive.location} has backups of ${others.map(describeCluster).join(', and of ')}. ` +
       'To get that data back, stop all nodes, move their data directories aside, restore one node, and start all as usual' +
       restoreAdvice(this.#settings, cluster, this.#hasKey)
     );
@@ -111,23 +111,26 @@ export class EarlierBackups implements KvEarlierBackups {
 /**
  * Returns the end of a sentence, with the command that restores a cluster into this node. The command always selects the cluster, because
  * an empty one adds its own backups to the archive.
+ * @param cluster null if the operator has to choose one.
  */
-function restoreAdvice(settings: AllSettings, cluster: string, hasKey: boolean): string {
+function restoreAdvice(settings: AllSettings, cluster: string | null, hasKey: boolean): string {
   const { id, data, listen, archive, network, keyFile, configFile, origin, machine, plugins } = settings;
   const address = settings.advertise ?? settings.peers[id] ?? listen;
   const words = ['smalti', 'restore'];
+  const notes =
+    cluster === null ? ['CLUSTER is the id of the lost cluster, which need not have the newest backup'] : [];
+  const show = (): string => `${notes.length === 0 ? '' : ` (${notes.join('; ')})`}: ${showCommand(words)}`;
   if (archive !== undefined) words.push(isS3Url(archive) ? archive : resolve(archive));
-  words.push('--cluster', cluster, '--id', id, '--data', data === '' ? 'DIR' : resolve(data));
+  words.push('--cluster', cluster ?? 'CLUSTER', '--id', id, '--data', data === '' ? 'DIR' : resolve(data));
   if (hasKey) words.push('--listen', listen || PLACEHOLDER_ADDRESS);
   if (address !== listen) words.push('--advertise', address);
   if (network !== 'smalti') words.push('--network', network);
   if (origin !== 'options') {
     words.push('--key-file', resolve(keyFile));
     if (configFile !== undefined) words.push('--config', resolve(configFile));
-    return `: ${showCommand(words)}`;
+    return show();
   }
   // A program's options are in no file that the command could read.
-  const notes: string[] = [];
   if (hasKey) {
     notes.push('KEY_FILE is a file with the option key');
     words.push('--key-file', 'KEY_FILE');
@@ -140,5 +143,5 @@ function restoreAdvice(settings: AllSettings, cluster: string, hasKey: boolean):
     notes.push('MODULE exports the options machine and plugins as its default object');
     words.push('--config', 'MODULE');
   }
-  return `${notes.length === 0 ? '' : ` (${notes.join('; ')})`}: ${showCommand(words)}`;
+  return show();
 }

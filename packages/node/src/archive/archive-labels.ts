@@ -1,0 +1,20 @@
+/** Describes who has written the backups in an archive, so that an operator can tell production from its copies. */
+import type { ArchivedCluster } from '@smalti/backup';
+import type { ClusterOrigin } from '@smalti/core/internal';
+
+/** Names a cluster with its last backup and, where the archive has them, its hosts and its origin. */
+export function describeCluster({ cluster, time, hosts = [], origin }: ArchivedCluster): string {
+  const facts = [`last backup ${new Date(time).toISOString()}`];
+  if (hosts.length > 0) facts.push(`written by ${toAscii(hosts.join(' and '))}`);
+  if (origin != null) facts.push(`restored from ${describeOrigin(origin)}`);
+  return `cluster ${cluster} (${facts.join(', ')})`;
+}
+
+export function describeOrigin({ cluster, index, history }: ClusterOrigin): string {
+  return toAscii(`${cluster} at index ${index}${history === null ? '' : ` of history ${history}`}`);
+}
+
+/** The labels come from the store, and their control characters must not reach a terminal. */
+function toAscii(text: string): string {
+  return text.replaceAll(/[^ -~]/g, '?');
+}
