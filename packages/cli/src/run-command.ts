@@ -2,6 +2,7 @@ import type { NodeDeps } from '@smalti/node';
 import { INCLUDES_TRANSPORT, isTransportPlugin } from '@smalti/node/internal';
 import { runAdmin } from './admin/run-admin.ts';
 import { runBackup, runVerify } from './backup/run-backup.ts';
+import { runForget } from './backup/run-forget.ts';
 import { runRestore } from './backup/run-restore.ts';
 import { runBench } from './bench/run-bench.ts';
 import { forNodeUser } from './data-directory/file-ownership.ts';
@@ -48,6 +49,7 @@ export async function runCommand(deps: NodeDeps): Promise<void> {
       doctor: (settings) => runDoctor(withPlugins(settings), output),
       backup: (settings) => runBackup(settings, output),
       verify: (settings) => runVerify(settings, output),
+      forget: (settings) => runForget(settings, output),
       restore: (settings, keys) =>
         forNodeUser(settings, output, () => runRestore(withPlugins(settings), keys, output)),
       recover(settings, keys) {

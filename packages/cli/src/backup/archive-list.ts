@@ -1,18 +1,19 @@
 import type { ArchivedCheckpoint, ArchivedHistory } from '@smalti/backup';
-import { KEYSPACE_SIGNATURE } from '@smalti/node/internal';
-import { showBytes, table } from '../terminal/format.ts';
+import { describeOrigin, KEYSPACE_SIGNATURE } from '@smalti/node/internal';
+import { cell, jsonText, showBytes, table } from '../terminal/format.ts';
 import type { Output } from '../terminal/output.ts';
 import { withProgress } from '../terminal/progress.ts';
-import { type ArchiveSource, formatTime, showPoint, signal } from './archive-source.ts';
+import { type ArchiveSource, formatTime, showPoint, signal, withLateOld } from './archive-source.ts';
 import { type Flush, findFlushes, findSizeDrops, type SizeDrop } from './losses.ts';
 
 /**
- * Formats the output of `smalti verify --list`. The JSON is an array of checkpoints, each with its range, and with the `flushes` and the
- * `drop` between it and the next checkpoint.
+ * Formats the output of `smalti verify --list`. The JSON is an array of checkpoints, each with its range and the labels of its history,
+ * and with the `flushes` and the `drop` between it and the next checkpoint.
  */
 export async function showList(source: ArchiveSource, json: boolean, output: Output): Promise<string> {
   const listed = [];
-  for (const history of await source.histories()) {
+  const histories = withLateOld(await source.histories());
+  for (const history of histories) {
     const sizes = await history.wholeCheckpoints(signal);
     const flushes = (await hasKeyspace(source, [...sizes.keys()]))
       ? await readFlushes(history, json, output)
@@ -36,6 +37,9 @@ export async function showList(source: ArchiveSource, json: boolean, output: Out
         return {
           ...each,
           history: history.name,
+          host: history.host,
+          branchedAt: history.branchedAt,
+          origin: history.origin,
           bytes,
           range: range ?? null,
           calendarTime: history.pointOf(each).time,
@@ -45,7 +49,7 @@ export async function showList(source: ArchiveSource, json: boolean, output: Out
       }),
     )
     .sort((a, b) => a.index - b.index);
-  if (json) return `${JSON.stringify(checkpoints, null, 2)}\n`;
+  if (json) return jsonText(checkpoints);
   const checkpointRows = checkpoints.map(({ cluster, generation, calendarTime, index, bytes, history }) => [
     cluster,
     generation,
@@ -77,8 +81,27 @@ export async function showList(source: ArchiveSource, json: boolean, output: Out
     table(['cluster', 'generation', 'time', 'index', 'size', 'history'], checkpointRows),
     'Every time and index in these ranges can be restored with --to:',
     table(['cluster', 'history', 'from', 'to', 'indexes', 'log size'], rangeRows),
+    ...showHistories(histories),
     ...(lossRows.length === 0 ? [] : losses),
   ].join('\n');
+}
+
+/** Returns a heading and a table, or nothing for an archive in layout 1, which has no labels. */
+function showHistories(histories: readonly ArchivedHistory[]): string[] {
+  if (histories.every(({ host, branchedAt, origin }) => (host ?? branchedAt ?? origin) === null)) return [];
+  const rows = histories.map(({ checkpoints, name, host, branchedAt, origin }) =>
+    [
+      checkpoints[0]?.cluster,
+      name,
+      host,
+      branchedAt && showPoint(branchedAt),
+      origin && describeOrigin(origin),
+    ].map(cell),
+  );
+  return [
+    'The archive has these histories; smalti status names that of a running cluster:',
+    table(['cluster', 'history', 'written by', 'branched at', 'restored from'], rows),
+  ];
 }
 
 /** The commands of a custom state machine must not be read as those of the keyspace. */

@@ -8,14 +8,23 @@ import {
   type LogPoint,
   listCheckpoints,
   listClusters,
+  type RestorableRange,
   type RestorePoint,
   type RestoreTarget,
 } from '@smalti/backup';
 import { SmaltiError, silentLogger } from '@smalti/core';
-import { ArchiveMemory, isS3Url, openArchive, RestoreMarker, UsageError } from '@smalti/node/internal';
+import {
+  ArchiveMemory,
+  describeCluster,
+  isS3Url,
+  openArchive,
+  RestoreMarker,
+  UsageError,
+} from '@smalti/node/internal';
 import { nodePlatform } from '@smalti/platform-node';
 import type { BackupSource } from '../settings/backup-settings.ts';
 import { parseUnixTime } from '../settings/restore-target.ts';
+import { cell } from '../terminal/format.ts';
 
 /** A command is interrupted by ending its process, so its requests are never aborted. */
 export const signal: AbortSignal = new AbortController().signal;
@@ -29,6 +38,8 @@ const SELECTOR_FLAGS = ['at', 'generation', 'root'] as const;
 export interface ArchivedState {
   readonly download: CheckpointDownload;
   readonly point: RestorePoint;
+  /** The name of the history that contains `point`. */
+  readonly history: string;
   /** The last group time in the archive, also after `point`. */
   readonly lastGroupTime: number;
 }
@@ -61,8 +72,8 @@ export class ArchiveSource {
    * @throws UsageError; SmaltiError `ARCHIVE_FAILED`, `STORAGE_VERSION`, or `STORAGE_ACCESS` if there is no checkpoint.
    */
   static async open(source: BackupSource, warn: (message: string) => void): Promise<ArchiveSource | null> {
-    const { file, archive: plugin } = source;
-    if (plugin === undefined && !isS3Url(file) && !(await isDirectory(file, warn))) {
+    const client = await openArchiveClient(source, warn);
+    if (client === null) {
       const flag = ([...SELECTOR_FLAGS, 'to', 'history', 'cluster', 'list'] as const).find(
         (name) => source[name] !== undefined,
       );
@@ -70,15 +81,9 @@ export class ArchiveSource {
       throw new UsageError(
         `--${flag}`,
         undefined,
-        `needs an archive, but ${file} is not a directory or an s3:// URL`,
+        `needs an archive, but ${source.file} is not a directory or an s3:// URL`,
       );
     }
-    const client = new ArchiveClient(
-      plugin ?? (await openArchive(file)),
-      nodePlatform({ logger: silentLogger }),
-      undefined,
-      (trouble) => warn(`still waiting for ${trouble}`),
-    );
     const checkpoints = await listCheckpoints(client, signal);
     if (checkpoints.length === 0) {
       const message = `${client.location}: has no checkpoints; give the --archive location of the nodes, or the path of a backup file`;
@@ -100,9 +105,14 @@ export class ArchiveSource {
     for (const cluster of new Set(this.checkpoints.map((each) => each.cluster)))
       histories.push(...(await ArchivedHistory.list(this.#client, cluster, signal)));
     const { history: name } = this.#source;
-    const named = histories.filter((each) => name === undefined || each.isNamed(name));
-    if (named.length > 0 || name === undefined) return named;
-    throw new UsageError('--history', name, `is not in the archive; use ${formatHistoryFlags(histories)}`);
+    if (name === undefined) return histories;
+    // Late objects of layout 1 continue the old part of a history, and take its names.
+    for (const candidates of [histories.flatMap(({ lateOld }) => lateOld ?? []), histories]) {
+      const named = candidates.filter((each) => each.isNamed(name));
+      if (named.length > 0) return named;
+    }
+    const flags = formatHistoryFlags(withLateOld(histories));
+    throw new UsageError('--history', name, `is not in the archive; use ${flags}`);
   }
 
   /** Returns the signature of the state machine in the newest of `checkpoints` that can be opened, or null. */
@@ -181,7 +191,7 @@ export class ArchiveSource {
       const { checkpoint } = point;
       try {
         const download = await CheckpointDownload.open(this.#client, checkpoint, signal);
-        return { point, download, lastGroupTime: history.lastGroupTime };
+        return { point, download, history: history.name, lastGroupTime: history.lastGroupTime };
       } catch (error) {
         if ((error as SmaltiError).code !== 'STORAGE_CORRUPT') throw error;
         damage ??= error;
@@ -195,7 +205,7 @@ export class ArchiveSource {
   /** Returns true if a new listing has no way from the point's checkpoint to its index. */
   async #isDeleted({ checkpoint, index }: RestorePoint): Promise<boolean> {
     const { cluster, generation, root } = checkpoint;
-    for (const history of await ArchivedHistory.list(this.#client, cluster, signal)) {
+    for (const history of withLateOld(await ArchivedHistory.list(this.#client, cluster, signal))) {
       const same = history.checkpoints.filter((each) => each.generation === generation && each.root === root);
       if ((await history.find({ index }, signal, same)) !== null) return false;
     }
@@ -225,7 +235,13 @@ export class ArchiveSource {
           each.generation === (generation ?? each.generation) &&
           each.root === (root ?? each.root),
       );
-    const histories = (await this.histories()).filter((each) => matchesOf(each).length > 0);
+    const listed = await this.histories();
+    for (const late of new Set(listed.flatMap(({ lateOld }) => lateOld ?? [])))
+      this.#warn(
+        'the archive has backups in layout 1 that were written after the switch to layout 2, as by a group that was rolled back to an ' +
+          `older release. They are read only with ${formatHistoryFlags([late])}`,
+      );
+    const histories = listed.filter((each) => matchesOf(each).length > 0);
     const [history] = histories;
     if (history === undefined) {
       const flag = SELECTOR_FLAGS.find((name) => this.#source[name] !== undefined) ?? 'at';
@@ -240,8 +256,9 @@ export class ArchiveSource {
     const alone = this.#selectsCheckpoint() && to === undefined ? checkpoints.at(-1) : undefined;
     // A checkpoint from before the fork belongs to every history.
     if (histories.length > 1 && histories.some((each) => matchesOf(each).at(-1)?.root !== alone?.root)) {
-      const rule = `is missing: data directories were copied or rolled back, and the archive has ${histories.length} histories of this cluster; use ${formatHistoryFlags(histories)}`;
-      throw new UsageError('--history', undefined, rule);
+      const { history: name } = this.#source;
+      const rule = `is ${name === undefined ? 'missing' : 'ambiguous'}: data directories were copied or rolled back, and the archive has ${histories.length} histories of this cluster; use ${formatHistoryFlags(histories)}`;
+      throw new UsageError('--history', name, rule);
     }
     const shownTo = to && ('index' in to ? to.index : formatTime(to));
     const point = await history
@@ -255,16 +272,32 @@ export class ArchiveSource {
       });
     for (const each of point?.skipped ?? [])
       this.#warn(
-        `the cluster's clock also jumped over ${shownTo} after ${showPoint(each)}. If it was right then, use --to ${each.index}`,
+        each.index === point?.index
+          ? `the cluster's clock jumped over ${shownTo}, so this is the last state before the jump, after ${showPoint(each)}. If the clock was behind, this state can have later writes: give a lower index to --to`
+          : `the cluster's clock also jumped over ${shownTo} after ${showPoint(each)}. If it was right then, use --to ${each.index}`,
       );
     if (point !== null) return { history, point, checkpoints };
     const ranges = history.ranges(checkpoints).slice(-MAX_ALTERNATIVES);
-    const shown = ranges.map(({ from, to }) =>
-      from.index === to.index ? showPoint(to) : `${showPoint(from)} to ${showPoint(to)}`,
-    );
-    const rule = `is not in a range that can be restored. The newest ranges are ${shown.join('; ')}. Without --to, the newest state is used`;
+    const rule = `is not in a range that can be restored. The newest ranges are ${ranges.map(showRange).join('; ')}. Without --to, the newest state is used`;
     throw new UsageError('--to', shownTo, rule);
   }
+}
+
+/**
+ * Opens the archive that `source` specifies, without listing it. Returns null if `source` is no archive.
+ * @param warn receives a message while the store does not answer.
+ */
+export async function openArchiveClient(
+  { file, archive: plugin }: Pick<BackupSource, 'file' | 'archive'>,
+  warn: (message: string) => void,
+): Promise<ArchiveClient | null> {
+  if (plugin === undefined && !isS3Url(file) && !(await isDirectory(file, warn))) return null;
+  return new ArchiveClient(
+    plugin ?? (await openArchive(file)),
+    nodePlatform({ logger: silentLogger }),
+    undefined,
+    (trouble) => warn(`still waiting for ${trouble}`),
+  );
 }
 
 export function formatTime({ time }: { readonly time: number }): string {
@@ -273,6 +306,15 @@ export function formatTime({ time }: { readonly time: number }): string {
 
 export function showPoint(point: LogPoint): string {
   return `${formatTime(point)} (index ${point.index})`;
+}
+
+export function showRange({ from, to }: RestorableRange): string {
+  return from.index === to.index ? showPoint(to) : `${showPoint(from)} to ${showPoint(to)}`;
+}
+
+/** Adds the histories in layout 1 that were written after the switch to layout 2. Only their names select those. */
+export function withLateOld(histories: readonly ArchivedHistory[]): ArchivedHistory[] {
+  return [...new Set([...histories, ...histories.flatMap(({ lateOld }) => lateOld ?? [])])];
 }
 
 /** A number of ten digits can be a log index too, so it counts as a time only if the history has no such index. */
@@ -306,7 +348,11 @@ async function defaultCluster(
     if (newest === undefined || newest.cluster === cluster) return cluster;
     const conflict = `the configuration names cluster ${cluster}, but cluster ${newest.cluster} has a newer backup (${formatTime(newest)})`;
     if (!isChecked)
-      throw new UsageError('--cluster', undefined, `is missing: ${conflict}; give one of them to --cluster`);
+      throw new UsageError(
+        '--cluster',
+        undefined,
+        `is missing: ${conflict}; choose from ${await describeClusters(client)}`,
+      );
     warn(`${conflict}. --cluster selects that one`);
     return cluster;
   }
@@ -342,12 +388,17 @@ function adviceOnDamage(
 }
 
 function formatHistoryFlags(histories: readonly ArchivedHistory[]): string {
-  return histories.map(({ name, end }) => `--history ${name}, which ends at ${showPoint(end)}`).join(', or ');
+  const flags = histories.map(({ name, end, host, branchedAt }) => {
+    const labels = [];
+    if (host) labels.push(`written by ${cell(host)}`);
+    if (branchedAt !== null) labels.push(`branched at index ${branchedAt.index}`);
+    return `--history ${name}, which ends at ${showPoint(end)}${labels.length === 0 ? '' : ` [${labels.join(', ')}]`}`;
+  });
+  return flags.join(', or ');
 }
 
 async function describeClusters(client: ArchiveClient): Promise<string> {
-  const clusters = await listClusters(client, signal);
-  return clusters.map((each) => `cluster ${each.cluster} (last backup ${formatTime(each)})`).join(', ');
+  return (await listClusters(client, signal)).map(describeCluster).join(', ');
 }
 
 /** Returns the command-line flags that select a checkpoint, for each of the newest few `checkpoints`. */

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { repeatable } from './cluster-commands.ts';
 
 /** The commands for backup and recovery. */
-export type BackupCommand = 'backup' | 'verify' | 'restore' | 'recover';
+export type BackupCommand = 'backup' | 'verify' | 'restore' | 'recover' | 'forget';
 type RunBackupCommand = (name: BackupCommand, file: string, flags: Flags) => Promise<void>;
 
 /** The flag with which an offline command reads the configuration of a node. */
@@ -12,7 +12,7 @@ export const CONFIG_FLAG = [
   "the node's config file or module, which supplies its plugins and any omitted flags",
 ] as const;
 
-/** Adds the commands that create and verify backups, and that bootstrap a cluster from existing data. */
+/** Adds the commands that create, verify and delete backups, and that bootstrap a cluster from existing data. */
 export function addBackupCommands(program: Command, run: RunBackupCommand): void {
   const define = (name: BackupCommand, text: string, argument = '<file>'): Command => {
     const command = program.command(`${name} ${argument}`).description(text);
@@ -67,6 +67,16 @@ export function addBackupCommands(program: Command, run: RunBackupCommand): void
     )
     .option('--dry-run', 'only show what the directory holds and what may be lost')
     .option('--yes <words>', 'confirmation phrase, for use in scripts');
+  define(
+    'forget',
+    'Delete one history of a cluster from an archive. Without --yes, only shows what would be deleted.',
+    '[location]',
+  )
+    .option(...CONFIG_FLAG)
+    .option('--cluster <id>', 'the cluster, as smalti verify --list shows it; never taken from --config')
+    .option('--history <name>', 'the history to delete; objects that another history needs are kept')
+    .option('--old-layout', 'delete the backups from before the switch to layout 2, instead of a history')
+    .option('--yes', 'delete the objects, unless a node still writes that history');
 }
 
 /** Adds the flags that select a state in an archive. */

@@ -12,6 +12,8 @@ import { type AdminSettings, adminSettings } from '../settings/admin-settings.ts
 import {
   type BackupSettings,
   backupSettings,
+  type ForgetSettings,
+  forgetSettings,
   type RecoverSettings,
   type RestoreSettings,
   recoverSettings,
@@ -42,6 +44,7 @@ export interface Actions {
   verify(settings: VerifySettings): Promise<number>;
   restore(settings: RestoreSettings, keys: GroupKeys): Promise<number>;
   recover(settings: RecoverSettings, keys: GroupKeys): Promise<number>;
+  forget(settings: ForgetSettings): Promise<number>;
 }
 
 /**
@@ -99,6 +102,8 @@ async function runBackupCommand(
   if (name === 'backup') return actions.backup(backupSettings(file, await withNodeConfig(given, ['http'])));
   if (name === 'verify')
     return actions.verify(verifySettings(file, await withNodeConfig(given, ['archive'])));
+  if (name === 'forget')
+    return actions.forget(forgetSettings(file, await withNodeConfig(given, ['archive'])));
   const flags = await newNodeFlags(file, given);
   if (name === 'recover') {
     const settings = recoverSettings(file, flags);

@@ -76,6 +76,16 @@ export interface VerifySettings extends BackupSource {
   readonly json: boolean;
 }
 
+/** The validated settings of `smalti forget`. */
+export interface ForgetSettings extends Pick<BackupSource, 'file' | 'archive'> {
+  readonly cluster: string;
+  /** The name of the history to delete; null for the cluster's objects in layout 1. */
+  readonly history: string | null;
+  /** False to only show what would be deleted. */
+  readonly yes: boolean;
+  readonly json: boolean;
+}
+
 /** The validated settings of `smalti restore`. */
 export interface RestoreSettings extends NodeConfig, BackupSource {
   readonly data: string;
@@ -177,21 +187,39 @@ export function recoverSettings(directory: string, flags: Flags): RecoverSetting
   };
 }
 
+/** @throws UsageError. */
+export function forgetSettings(location: string | undefined, flags: Flags): ForgetSettings {
+  const { file, archive, history = null } = backupSource(location, flags, 'LOCATION');
+  const cluster = required(flags, 'cluster', checks.clusterId, 'smalti verify --list shows the clusters');
+  const isOldLayout = readFlag(flags, 'old-layout', checks.flag, false);
+  if (history === null && !isOldLayout)
+    throw new UsageError(
+      '--history',
+      undefined,
+      'is missing; give a name from smalti verify --list, or --old-layout',
+    );
+  if (history !== null && isOldLayout)
+    throw new UsageError('--history', history, 'cannot be combined with --old-layout; give one of them');
+  const yes = readFlag(flags, 'yes', checks.flag, false);
+  return { file, archive, cluster, history, yes, json: readFlag(flags, 'json', checks.flag, false) };
+}
+
 /** Without an argument, the source is the archive in the node's configuration. */
-function backupSource(given: string | undefined, flags: Flags): BackupSource {
+function backupSource(
+  given: string | undefined,
+  flags: Flags,
+  argument: 'FILE' | 'LOCATION' = 'FILE',
+): BackupSource {
   const archive = given === undefined ? pickNodeConfig(flags).plugins?.archive : undefined;
   const location = given ?? flags.archive;
   if (location === undefined && archive === undefined) {
-    throw new UsageError(
-      'FILE',
-      undefined,
-      'is missing; give a backup file, an archive, or --config with an archive',
-    );
+    const kinds = argument === 'FILE' ? 'a backup file, an archive' : 'a directory, an s3:// URL';
+    throw new UsageError(argument, undefined, `is missing; give ${kinds}, or --config with an archive`);
   }
   const optional = <T>(name: string, check: checks.Check<T>) =>
     readFlag<T | undefined>(flags, name, check, undefined);
   return {
-    file: archive?.location ?? checked('FILE', location, checks.archiveLocation),
+    file: archive?.location ?? checked(argument, location, checks.archiveLocation),
     archive,
     cluster: optional('cluster', checks.clusterId),
     at: optional('at', checks.wholeNumber(1, Number.MAX_SAFE_INTEGER)),

@@ -5,6 +5,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } 
 import { runProgram } from '../../src/program/program.ts';
 import type {
   BackupSettings,
+  ForgetSettings,
   RecoverSettings,
   RestoreSettings,
   VerifySettings,
@@ -25,7 +26,13 @@ afterEach(() => vi.unstubAllEnvs());
 interface RunResult {
   readonly code: number;
   readonly error: string;
-  readonly settings: BackupSettings | VerifySettings | RestoreSettings | RecoverSettings | null;
+  readonly settings:
+    | BackupSettings
+    | VerifySettings
+    | RestoreSettings
+    | RecoverSettings
+    | ForgetSettings
+    | null;
   readonly keys: number;
 }
 
@@ -57,6 +64,7 @@ async function run(...args: string[]): Promise<RunResult> {
       verify: took,
       restore: took,
       recover: took,
+      forget: took,
     },
     { out: () => {}, error: (text) => (error += text) },
   );
@@ -174,5 +182,35 @@ describe('backup commands', () => {
     expect({ code, settings }).toEqual({ code: 2, settings: null });
     expect(error).toMatch(rule);
     expect(error.match(/\n/g)).toHaveLength(1);
+  });
+});
+
+describe('smalti forget', () => {
+  const cluster = 'c3'.repeat(16);
+
+  it('deletes only with --yes', async () => {
+    const settings = { file: 'backups', cluster, history: '0a1b2c3d', yes: false, json: false };
+    expect((await run('forget', 'backups', `--cluster=${cluster}`, '--history=0A1B2C3D')).settings).toEqual(
+      settings,
+    );
+    const old = await run('forget', 'backups', `--cluster=${cluster}`, '--old-layout', '--yes');
+    expect(old.settings).toEqual({ ...settings, history: null, yes: true });
+  });
+
+  it('takes the archive from a configuration, but never the cluster', async () => {
+    const config = join(dir, 'node.json');
+    writeFileSync(config, JSON.stringify({ archive: dir, cluster }));
+    const args = ['forget', '--config', config, '--old-layout'];
+    expect((await run(...args)).error).toContain('--cluster: is missing');
+    expect((await run(...args, '--cluster', cluster)).settings).toMatchObject({ file: dir });
+  });
+
+  it.each([
+    [['--old-layout'], /LOCATION: is missing/],
+    [['backups'], /--history: is missing/],
+    [['backups', '--history=0a1b2c3d', '--old-layout'], /cannot be combined/],
+  ])('refuses %j', async (args, message) => {
+    const result = await run('forget', `--cluster=${cluster}`, '--yes', ...args);
+    expect(result).toMatchObject({ code: 2, settings: null, error: expect.stringMatching(message) });
   });
 });

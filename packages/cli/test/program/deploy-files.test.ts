@@ -41,6 +41,7 @@ async function parseSettings(words: readonly string[]): Promise<NodeSettings> {
     verify: never,
     restore: never,
     recover: never,
+    forget: never,
     bench: never,
     copy: never,
     doctor: never,

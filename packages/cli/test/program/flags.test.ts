@@ -82,6 +82,7 @@ async function run(...args: string[]): Promise<RunResult> {
       verify: async () => 0,
       restore: async () => 0,
       recover: async () => 0,
+      forget: async () => 0,
       bench: async () => 0,
       copy: async () => 0,
       doctor: async () => 0,

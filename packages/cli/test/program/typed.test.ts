@@ -111,6 +111,7 @@ describe('a command-line argument', () => {
     verify: none,
     restore: none,
     recover: none,
+    forget: none,
     bench: none,
     copy: none,
     doctor: none,

@@ -99,7 +99,7 @@ interface NodeFacts {
   readonly disk: NonNullable<NodeService['disk']> | null;
   /** The time `until` which the certificate is valid, and whether TLS is `optional` for clients; null without TLS. */
   readonly tls: NonNullable<NodeService['tls']> | null;
-  /** This node's archive: its `location`, and on the leader the `index`, `logIndex` and `ageMs` of the last good backup, the last `error` and `warnings`; null without one. */
+  /** This node's archive: its `location` and the name of its `history`, and on the leader the `index`, `logIndex` and `ageMs` of the last good backup, the last `error`, `warnings`, `layout`, `waitsFor` and `advice`; null without one. */
   readonly archive: NonNullable<NodeService['archive']>['status'] | null;
   /** The [backups](#backups) of the whole cluster; null if no node has an archive. Only with `?backups=true`, because the node asks its peers. */
   readonly backups?: BackupReport | null;

@@ -26,6 +26,7 @@ export const SHELLS = ['bash', 'zsh', 'fish'] as const;
 
 /** The allowed values, keyed by the name of the flag or argument. */
 export const CHOICES: Readonly<Record<string, readonly string[]>> = {
+  'archive-layout': ['auto', '2'],
   'log-level': LOG_LEVELS,
   policy: ['autopilot', 'none'],
   preference: ['normal', 'reluctant', 'observer'],
@@ -57,6 +58,6 @@ function describeArgument([argument]: readonly Argument[]): ValueKind | null {
 function valueKindFor(name: string, takes: string): ValueKind {
   const words = CHOICES[name];
   if (words !== undefined) return { kind: 'words', words };
-  if (takes === 'dir' || takes === 'directory') return { kind: 'directory' };
+  if (['dir', 'directory', 'location'].includes(takes)) return { kind: 'directory' };
   return { kind: takes === 'file' || takes === 'path' ? 'file' : 'unknown' };
 }
