@@ -1,6 +1,6 @@
 /** These exports exist for Smalti's own packages, and may change in any release. */
 export { leadChangeOf } from './engine/log/records.ts';
-export { mayHaveProtocol1Member, readBriefStatus } from './group/group.ts';
+export { ancestryOf, mayHaveProtocol1Member, readBriefStatus } from './group/group.ts';
 export {
   checkFactory,
   closeRefused,

@@ -1,58 +1,36 @@
 import type { LogPoint, LogSource } from '@smalti/backup';
-import {
-  type AnyStateMachine,
-  type Clock,
-  type CommittedLog,
-  type Entry,
-  EntryKind,
-  payloadOf,
-} from '@smalti/core';
-import { type CalendarLeadChange, decodeCalendarLeadChange } from '@smalti/raft';
-import type { AnyGroup } from '../machine/node-machine.ts';
+import type { CommittedLog, Entry } from '@smalti/core';
+import type { Ancestry, AncestryPort } from '@smalti/core/internal';
+import type { CalendarLeadChange } from '@smalti/raft';
+import { leadChangeOf } from '@smalti/raft/internal';
 
 const READ_BYTES = 1024 * 1024;
-/** Without calendar time, dates follow the leader's clock once that is this far behind group time. */
-const MIN_ESTIMATED_LEAD_MS = 60_000;
-
-export interface CalendarDeps {
-  readonly group: Pick<AnyGroup, 'status'>;
-  readonly log: CommittedLog;
-  readonly machine: Pick<AnyStateMachine, 'calendarLead'> & { checkReads?(): void };
-  readonly clock: Pick<Clock, 'wallNow'>;
-}
 
 /**
  * Dates archived entries and checkpoints. A lead is how far group time is ahead of calendar time, in milliseconds. Each entry needs the
  * lead of its own moment: with a later one, a restore to a time before a wrong clock would include later writes.
+ * An entry that sets the lead also has the lead that it replaces.
  */
-export interface ArchiveCalendar extends Pick<LogSource, 'date'> {
-  /** Returns the present lead. */
-  leadMs(): number;
-  /**
-   * Returns the lead at a committed entry.
-   * @throws Error if the log no longer has the entries that determine it.
-   */
-  leadAt(point: LogPoint): Promise<number>;
-}
+export class ArchiveCalendar implements Pick<LogSource, 'date'> {
+  readonly #log: CommittedLog;
+  readonly #ancestry: Pick<AncestryPort, 'current'>;
 
-export function archiveCalendar(deps: CalendarDeps): ArchiveCalendar {
-  return deps.machine.calendarLead === undefined ? new EstimatedCalendar(deps) : new LoggedCalendar(deps);
-}
-
-/** Gives exact dates for a state machine with calendar time. Each tick that sets the lead also has the lead that it replaces. */
-class LoggedCalendar implements ArchiveCalendar {
-  readonly #deps: CalendarDeps;
-
-  constructor(deps: CalendarDeps) {
-    this.#deps = deps;
+  constructor(log: CommittedLog, ancestry: Pick<AncestryPort, 'current'>) {
+    this.#log = log;
+    this.#ancestry = ancestry;
   }
 
+  /** Returns the present lead. */
   leadMs(): number {
     return this.#appliedLead().leadMs;
   }
 
+  /**
+   * Returns the lead at a committed entry.
+   * @throws Error if the log no longer has the entries that determine it.
+   */
   async leadAt({ index }: Pick<LogPoint, 'index'>): Promise<number> {
-    const { log } = this.#deps;
+    const log = this.#log;
     const applied = this.#appliedLead();
     for await (const next of readLeadChanges(log, index + 1, applied.index))
       return /* mark: lead-before-tick */ next.previousMs;
@@ -64,56 +42,18 @@ class LoggedCalendar implements ArchiveCalendar {
   async date(entries: readonly Entry[], previousMs: number | undefined) {
     const first = entries[0] as Entry;
     const change = entries.findIndex((entry, i) => i > 0 && leadChangeOf(entry) !== null);
-    // The previous lead is checked unless it is the present one, because the group may have had a machine without calendar time.
+    // The previous lead is checked unless it is the present one, because an older release may have estimated it.
     const leadMs =
       leadChangeOf(first)?.leadMs ?? (previousMs === this.leadMs() ? previousMs : await this.leadAt(first));
     return { count: change < 0 ? entries.length : change, leadMs: /* mark: lead-at-entry */ leadMs };
   }
 
-  /** Reads the lead from the state machine, because `status().clock` lacks it on a leader that has lost its quorum. */
-  #appliedLead(): { readonly index: number; readonly leadMs: number } {
-    const status = this.#deps.group.status();
-    const leadMs = /* mark: applied-lead */ this.#deps.machine.calendarLead?.(status.machineVersion.inForce);
-    // A damaged paged state has no lead, and 0 would give wrong dates.
-    this.#deps.machine.checkReads?.();
-    return { index: status.applied.index, leadMs: leadMs ?? 0 };
+  #appliedLead(): Pick<Ancestry, 'index' | 'leadMs'> {
+    const applied = this.#ancestry.current();
+    if (applied === null)
+      throw new Error('this node cannot read its state yet, which it needs to date the upload');
+    return { index: applied.index, leadMs: /* mark: applied-lead */ applied.leadMs };
   }
-}
-
-/** Estimates dates from this node's clock. A larger lead applies only from the first entry that would otherwise lie in the future. */
-class EstimatedCalendar implements ArchiveCalendar {
-  readonly #deps: CalendarDeps;
-
-  constructor(deps: CalendarDeps) {
-    this.#deps = deps;
-  }
-
-  leadMs(): number {
-    return this.#estimateLeadMs() ?? 0;
-  }
-
-  async leadAt({ time }: LogPoint): Promise<number> {
-    return time > this.#deps.clock.wallNow() ? this.leadMs() : 0;
-  }
-
-  async date(entries: readonly Entry[], previousMs = 0) {
-    const leadMs = this.#estimateLeadMs() ?? previousMs;
-    const now = this.#deps.clock.wallNow();
-    const future = leadMs <= previousMs ? 0 : entries.findIndex(({ stamp }) => stamp - previousMs > now);
-    if (future === 0) return { count: entries.length, leadMs };
-    return { count: future < 0 ? entries.length : future, leadMs: previousMs };
-  }
-
-  /** Returns null if this node does not know group time, as after it has lost its quorum. */
-  #estimateLeadMs(): number | null {
-    const { aheadMs } = this.#deps.group.status().clock;
-    if (aheadMs === null) return null;
-    return -aheadMs >= MIN_ESTIMATED_LEAD_MS ? -Math.round(aheadMs) : 0;
-  }
-}
-
-function leadChangeOf(entry: Entry): CalendarLeadChange | null {
-  return entry.kind === EntryKind.tick ? decodeCalendarLeadChange(payloadOf(entry)) : null;
 }
 
 async function* readLeadChanges(

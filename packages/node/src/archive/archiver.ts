@@ -7,12 +7,13 @@ import {
   type Manifest,
   type Timer,
 } from '@smalti/core';
+import type { AncestryPort } from '@smalti/core/internal';
 import { run, TimeSlice, yieldToForeground } from '@smalti/core/steps';
 import type { GroupEvent, Platform } from '@smalti/raft';
 import type { AnyGroup } from '../machine/node-machine.ts';
 import type { ArchiveStatus } from '../service/archive-status.ts';
 import type { KvCheckpoints } from '../service/kv-checkpoints.ts';
-import { type ArchiveCalendar, archiveCalendar, type CalendarDeps } from './archive-calendar.ts';
+import { ArchiveCalendar } from './archive-calendar.ts';
 import type { ArchiveMemory } from './archive-memory.ts';
 import { LogArchiver, type LogArchiverDeps } from './log-archiver.ts';
 import { UploadPolicy } from './upload-policy.ts';
@@ -51,7 +52,7 @@ export interface ArchiverDeps {
   readonly uploader: ArchiveUploader;
   readonly logUploader: (source: LogSource) => LogArchiverDeps['uploader'];
   readonly memory: ArchiveMemory;
-  readonly machine: CalendarDeps['machine'];
+  readonly ancestry: Pick<AncestryPort, 'current'>;
   /** The maximum time between two archived checkpoints. */
   readonly everyMs: number;
   readonly platform: Platform;
@@ -104,7 +105,7 @@ export class Archiver {
     invariant(deps.group.log !== undefined, 'the group of a node has a log');
     this.#deps = deps;
     this.#log = deps.group.log;
-    this.#entryDater = archiveCalendar({ ...deps, log: this.#log, clock: deps.platform.clock });
+    this.#entryDater = new ArchiveCalendar(this.#log, deps.ancestry);
     this.#backUpIfDue();
   }
 

@@ -8,6 +8,7 @@ import {
   isSnapshotStateMachine,
 } from '@smalti/core';
 import type { Platform } from '@smalti/raft';
+import { ancestryOf } from '@smalti/raft/internal';
 import type { AnyGroup } from '../machine/node-machine.ts';
 import type { NodePlugins } from '../plugins/node-plugins.ts';
 import type { ArchiveStatus } from '../service/archive-status.ts';
@@ -31,7 +32,6 @@ export class NodeArchive {
   readonly parts: ChunkArchive;
   readonly #client: ArchiveClient;
   readonly #archiveMemory: ArchiveMemory;
-  readonly #machine: AnyStateMachine;
   readonly #platform: Platform;
   readonly #uploader: ArchiveUploader;
   readonly #backupEveryMs: number;
@@ -42,7 +42,6 @@ export class NodeArchive {
   private constructor(
     archive: CheckpointArchive,
     settings: AllSettings,
-    machine: AnyStateMachine,
     memory: ArchiveMemory,
     platform: Platform,
   ) {
@@ -53,7 +52,6 @@ export class NodeArchive {
     const logger = platform.logger.with({ archive: archive.location });
     this.#client = new ArchiveClient(archive, platform);
     this.#archiveMemory = memory;
-    this.#machine = machine;
     this.#platform = { ...platform, logger };
     this.#store = archive;
     this.#backupEveryMs = settings.archiveEveryMs ?? DEFAULT_EVERY_MS;
@@ -97,7 +95,7 @@ export class NodeArchive {
     invariant(store !== undefined, 'an archive is configured');
     const archive = withLoggedWarnings(store, platform.logger);
     plugins.use('archive', [archive]);
-    return new NodeArchive(archive, settings, machine, await ArchiveMemory.open(settings.data), platform);
+    return new NodeArchive(archive, settings, await ArchiveMemory.open(settings.data), platform);
   }
 
   get status(): ArchiveStatus {
@@ -125,7 +123,7 @@ export class NodeArchive {
       uploader: this.#uploader,
       logUploader: (source) => new LogUploader(this.#client, source),
       memory: this.#archiveMemory,
-      machine: this.#machine,
+      ancestry: ancestryOf(group),
       everyMs: this.#backupEveryMs,
       platform: this.#platform,
     });

@@ -113,7 +113,7 @@ class Harness {
       client: { location: 'memory', trouble: null },
       logUploader: () => logUploader,
       memory,
-      machine: {},
+      ancestry: { current: () => ({ index: this.written, time: 0, leadMs: 0, epochs: [], origin: null }) },
       checkpoints: {
         store: { manifests: () => this.manifests, lease, get },
         take: async () => {

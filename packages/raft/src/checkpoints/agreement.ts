@@ -43,6 +43,8 @@ export class Agreement {
   readonly #checkpointsInLog: () => CheckpointsInLog;
   readonly #reports: MemberReports;
   readonly #formatChoice: Pick<FormatChoice, 'choose' | 'onProposed'>;
+  /** Returns the table of epochs that precedes an outcome, if the group needs one. */
+  readonly #draftTable: () => readonly EntryDraft[];
   /** The checkpoint marker or outcome entry that this leader has proposed and not yet applied. */
   #pendingEntry: { readonly index: Index; readonly term: Term } | null = null;
   /**
@@ -67,7 +69,9 @@ export class Agreement {
     skipsAcross: (index: Index) => boolean,
     stateBytes: () => number,
     formatChoice: Pick<FormatChoice, 'choose' | 'onProposed'>,
+    draftTable: () => readonly EntryDraft[] = () => [],
   ) {
+    this.#draftTable = draftTable;
     this.#formatChoice = formatChoice;
     this.#checkpointBytes = stateBytes;
     this.#rules = rules;
@@ -132,7 +136,7 @@ export class Agreement {
   }
 
   #proposeOutcome(outcome: CheckpointOutcome): number {
-    return this.#propose({ kind: EntryKind.outcome, payload: encodeOutcome(outcome) });
+    return this.#propose(...this.#draftTable(), { kind: EntryKind.outcome, payload: encodeOutcome(outcome) });
   }
 
   #proposeMarkerIfDue(now: number): number {
@@ -166,8 +170,8 @@ export class Agreement {
     return waitMs;
   }
 
-  #propose(draft: EntryDraft): number {
-    const entry = this.#context.propose([draft])?.[0];
+  #propose(...drafts: EntryDraft[]): number {
+    const entry = this.#context.propose(drafts)?.at(-1);
     if (entry === undefined) return RETRY_DELAY_MS;
     this.#pendingEntry = { index: entry.index, term: entry.term };
     return Number.POSITIVE_INFINITY;

@@ -21,7 +21,7 @@ import {
   decodeOutcome,
   type Marker,
 } from '@smalti/core/checkpoint';
-import { checkStoreSupports, memberId, memberIncarnation } from '@smalti/core/internal';
+import { checkStoreSupports, memberId, memberIncarnation, type EntryDraft } from '@smalti/core/internal';
 import { run } from '@smalti/core/steps';
 import type { CheckpointReport } from '@smalti/wire';
 import type { ResolvedCheckpointOptions } from '../api/checkpoint-options.ts';
@@ -62,6 +62,8 @@ export interface CheckpointerDeps {
   readonly reports: MemberReports;
   /** The checkpoint from which applying starts, or null if it starts with the first entry. */
   readonly start: CheckpointStart | null;
+  /** Returns the table of epochs that precedes an outcome, if the group needs one. */
+  readonly draftTable: () => readonly EntryDraft[];
   /** Returns the fields of this node's checkpoint report that describe the state machine. */
   readonly machineReport: () => Pick<CheckpointReport, 'machine' | 'failed'>;
   /**
@@ -155,6 +157,7 @@ export class Checkpointer {
       (index) => skipsInLog.skipsAcross(index),
       () => store.manifests().at(-1)?.bytes ?? 0,
       this.formatChoice,
+      deps.draftTable,
     );
     const { paging } = options;
     const { paged } = deps;

@@ -11,6 +11,7 @@ import {
 } from '@smalti/core';
 import type { CheckpointFormat, CheckpointHeader, CheckpointOutcome, Marker } from '@smalti/core/checkpoint';
 import { decodeEntryConfiguration } from '../engine/log/log.ts';
+import { recordOf } from '../engine/log/records.ts';
 
 /** A checkpoint marker entry whose outcome is not applied yet. */
 export interface OpenMarker {
@@ -143,7 +144,8 @@ export class CheckpointsInLog {
     if (this.#lastMarker.index === 0 && this.#lastMarker.time === 0)
       this.#lastMarker = { index: 0 as Index, time: entry.stamp };
     this.#groupTime = entry.stamp;
-    if (HOUSEKEEPING_ENTRY_KINDS.has(entry.kind)) return;
+    // The archive's layout 2 needs a checkpoint after the switch.
+    if (HOUSEKEEPING_ENTRY_KINDS.has(entry.kind) && recordOf(entry)?.type !== 'switch') return;
     this.#lastChangeIndex = entry.index;
     this.#configuration = decodeEntryConfiguration(entry) ?? this.#configuration;
   }

@@ -71,8 +71,13 @@ export interface DriverPort {
   send(to: MemberKey, message: Message): void;
   /** Returns the keepalive of the connection to this peer, or null. */
   keepaliveOf(peer: MemberKey): BondPulse | null;
-  /** Returns the applied lead of group time over calendar time, or null if the state machine has no calendar. */
-  calendarLead?(): number | null;
+  /** Returns the replica's calendar time. */
+  calendar?(): {
+    /** The applied lead of group time over calendar time, or null if it is unknown. */
+    readonly leadMs: number | null;
+    readonly machineLacksLead: boolean;
+    readonly isClockStepDue: boolean;
+  };
   /** Called when the disk is too full for the log, and after each probe that finds it still full. */
   onDiskFull?(): void;
   /** Stops the node with a fatal error. */
@@ -205,16 +210,22 @@ export class Driver implements Consensus {
     if (!this.#engine.knowsTime(now)) return { groupTime: null, aheadMs: null };
     const wall = this.#clock.wallNow();
     const groupTime = this.#engine.groupTime(now, wall);
-    const leadMs = this.#port.calendarLead?.() ?? 0;
+    const leadMs = this.#port.calendar?.().leadMs ?? 0;
     const aheadMs = Math.floor(wall) - (groupTime - leadMs);
     return leadMs === 0 ? { groupTime, aheadMs } : { groupTime, aheadMs, leadMs };
   }
 
   get dueCalendarLead(): CalendarLeadChange | null {
-    const previousMs = this.leads ? (this.#port.calendarLead?.() ?? null) : null;
+    const previousMs = this.leads ? (this.#port.calendar?.().leadMs ?? null) : null;
     if (previousMs === null) return null;
     const leadMs = this.#engine.dueCalendarLead(this.#clock.now(), this.#clock.wallNow(), previousMs);
-    return leadMs === null ? null : { leadMs, previousMs };
+    if (leadMs !== null) return { leadMs, previousMs };
+    return this.#port.calendar?.().machineLacksLead ? { leadMs: previousMs, previousMs } : null;
+  }
+
+  /** True if this node leads, and its next proposal would log a step of the clock. */
+  get hasClockStepped(): boolean {
+    return this.#engine.hasClockStepped(this.#clock.now(), this.#clock.wallNow());
   }
 
   /** True while a batch proposed on this node is being written. */
@@ -418,7 +429,8 @@ export class Driver implements Consensus {
       this.#isIdleTick = true;
       this.step({ type: 'tick' });
       // A routine check of a quiescent group need not wake the group's other components.
-      if (!this.#isIdleTick || this.dueCalendarLead !== null) this.#port.wake();
+      if (!this.#isIdleTick || this.dueCalendarLead !== null || this.#port.calendar?.().isClockStepDue)
+        this.#port.wake();
       this.armTimer();
     });
   }

@@ -55,7 +55,7 @@ import { beginRepair, endRepair, install, installRefusal } from './sync-session/
 import { appendCommitted, commitInSession, finishSession } from './sync-session/session-requests.ts';
 import { dueCalendarLead } from './time/calendar.ts';
 import { clockJumped, groupTime, knowsTime, votersSendClocks } from './time/group-time.ts';
-import { noteLastStamp } from './time/time-jumps.ts';
+import { absorbDrift, clockStepMs, noteLastStamp } from './time/time-jumps.ts';
 import { createEngineView, createSessionView, type EngineView, type SessionView } from './view.ts';
 
 /** The consensus rules, without I/O, clocks or promises. Equal options and inputs give equal effects, which the driver executes. */
@@ -205,6 +205,11 @@ export class Engine {
   /** Returns the lead of group time over calendar time that this leader must log in place of `leadMs`, or null. */
   dueCalendarLead(now: number, wall: number, leadMs: number): number | null {
     return dueCalendarLead(this.#core, now, wall, leadMs);
+  }
+
+  /** Returns true if this node leads, and its next proposal would log a step of the clock. */
+  hasClockStepped(now: number, wall: number): boolean {
+    return this.role === 'leader' && clockStepMs(this.#core, this.groupTime(now, wall), now) > 0;
   }
 
   /** Returns true if {@link groupTime} is based on recent information. */
@@ -434,6 +439,7 @@ export class Engine {
     } else if (now >= core.heartbeatAt) {
       const lateMs = now - core.heartbeatAt;
       checkEventLoop(core, lateMs);
+      absorbDrift(core);
       expireTransfer(core);
       const { round } = core;
       heartbeatOrQuiesce(core);

@@ -1,11 +1,13 @@
-import { type Cursor, type Entry, type Index, invariant, SmaltiError } from '@smalti/core';
+import { type Cursor, type Entry, EntryKind, type Index, invariant, SmaltiError } from '@smalti/core';
+import type { EntryDraft } from '@smalti/core/internal';
 import type { LogMetadata } from './io.ts';
 import { type ConfigurationAt, EngineLog } from './log/log.ts';
+import { draftRecord, RECORD_RANDOM_BYTES } from './log/records.ts';
 import { raiseCommit } from './replication/commit.ts';
 import { type Core, emitLogLine, isVoteStored } from './state/core.ts';
 import { endSession } from './sync-session/session-state.ts';
 import { groupTime, noteTime } from './time/group-time.ts';
-import { noteLastStamp, tickForTimeJump } from './time/time-jumps.ts';
+import { clockStepMs, noteLastStamp, tickForTimeJump } from './time/time-jumps.ts';
 
 /**
  * The maximum number of messages that wait for the term and vote to reach the disk. A leader's messages never wait, so no waiting
@@ -28,12 +30,45 @@ export function stageEntries(core: Core, entries: readonly Entry[]): void {
   noteLastStamp(core, last.stamp);
 }
 
-/** Leader only: returns the timestamp for new entries. If group time has jumped, this first appends the tick entry that records the jump. */
+/** Leader only: returns the timestamp for new entries. If group time has jumped, this first appends the entry that records the jump. */
 export function nextStamp(core: Core): number {
   const stamp = groupTime(core, core.now, core.wall);
-  const jump = tickForTimeJump(core, stamp);
-  if (jump !== null) stageEntries(core, [jump]);
+  const jumpMs = stageJumpTick(core, stamp);
+  if (jumpMs > 0) stageDraft(core, draftRecord({ type: 'clock', jumpMs, lead: null }), stamp);
   return stamp;
+}
+
+/** Appends the entry of a new leader's election, and returns its timestamp. */
+export function stageElection(core: Core): number {
+  const { identity } = core.options;
+  core.clocks.steady = core.timeReference.time - core.timeReference.at;
+  const stamp = groupTime(core, core.now, core.wall);
+  const jumpMs = stageJumpTick(core, stamp);
+  const draft =
+    identity === undefined
+      ? { kind: EntryKind.empty, payload: new Uint8Array(0) }
+      : draftRecord({
+          type: 'term',
+          jumpMs,
+          random: identity.randomBytes(RECORD_RANDOM_BYTES),
+          host: identity.host,
+        });
+  stageDraft(core, draft, stamp);
+  return stamp;
+}
+
+/** Appends the tick that leases need before this timestamp. Returns the step of the clock that the caller must still log, or 0. */
+function stageJumpTick(core: Core, stamp: number): number {
+  const stepMs = clockStepMs(core, stamp, core.now);
+  core.clocks.steady = stamp - core.now;
+  const tick = tickForTimeJump(core, stamp, stepMs);
+  if (tick === null) return stepMs;
+  stageDraft(core, tick, stamp);
+  return 0;
+}
+
+function stageDraft(core: Core, draft: EntryDraft, stamp: number): void {
+  stageEntries(core, core.options.framer.seal([draft], (core.log.last.index + 1) as Index, core.term, stamp));
 }
 
 /**

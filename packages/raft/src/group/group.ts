@@ -5,6 +5,7 @@ import {
   type Entry,
   type ErrorCode,
   type GroupId,
+  invariant,
   isSnapshotStateMachine,
   type SmaltiError,
   type StateMachine,
@@ -17,7 +18,8 @@ import {
   sessionKeyOf,
   toClientSessionId,
 } from '@smalti/core/client-session';
-import { sharedState } from '@smalti/core/internal';
+import { type AncestryPort, sharedState } from '@smalti/core/internal';
+import { createAncestryPort } from '../ancestry/ancestry-keeper.ts';
 import type { Checkpoints, TakenCheckpoint } from '../api/checkpoints.ts';
 import { callError, errorWithCause, indexPassedError } from '../api/errors.ts';
 import type { EventOptions, GroupEvent } from '../api/events.ts';
@@ -60,6 +62,16 @@ export function mayHaveProtocol1Member(group: object): boolean {
   return probesByGroup.get(group)?.mayHaveProtocol1Member() ?? true;
 }
 
+/** The key is the group's log, which a wrapper around the group passes on. */
+const ancestryByLog = sharedState('groupAncestries', new WeakMap<CommittedLog, AncestryPort>());
+
+/** Returns the port through which an archive reads and extends the ancestry of a group's log. */
+export function ancestryOf({ log }: { readonly log?: CommittedLog | undefined }): AncestryPort {
+  const port = log === undefined ? undefined : ancestryByLog.get(log);
+  invariant(port !== undefined, 'the group has the log that its node created');
+  return port;
+}
+
 /** The public API of a group. */
 export class GroupFacade<Command, Query, Result>
   extends Handle<Command, Query, Result>
@@ -86,6 +98,10 @@ export class GroupFacade<Command, Query, Result>
       take: (signal) => this.#takeCheckpoint(signal),
     };
     this.log = createCommittedLog(runtime);
+    ancestryByLog.set(
+      this.log,
+      createAncestryPort(() => runtime.replica?.ancestry),
+    );
     this.when = new GroupWhen(runtime.events, runtime, clock);
   }
 

@@ -6,7 +6,9 @@ import {
   type SmaltiError,
   type SnapshotStore,
 } from '@smalti/core';
+import { memberId } from '@smalti/core/internal';
 import type { CheckpointReport } from '@smalti/wire';
+import { AncestryKeeper } from '../ancestry/ancestry-keeper.ts';
 import { Retry } from '../async/retry.ts';
 import type { GenesisEntry } from '../bootstrap/bootstrap.ts';
 import { captureMachine, captureState } from '../checkpoints/capture.ts';
@@ -18,6 +20,7 @@ import type { Restored } from '../checkpoints/restore.ts';
 import { Driver, type DriverEvent } from '../driver/driver.ts';
 import type { Effect } from '../engine/io.ts';
 import type { Message } from '../engine/messages.ts';
+import type { LeaderIdentity } from '../engine/state/core.ts';
 import { awaitVotersMs, progressSampleMs } from '../engine/timing.ts';
 import { Applier } from '../machine/applier.ts';
 import { CommandSkipper } from '../machine/command-skipper.ts';
@@ -40,11 +43,15 @@ const COMMIT_DELAY_SHARE = 1 / 20;
 /** The interval at which possibly lost messages are repeated, in heartbeats. */
 const RESEND_HEARTBEATS = 4;
 
+/** The log holds this many characters of a host's name. */
+const MAX_HOST_LENGTH = 64;
+
 /** The components of a node that belongs to a cluster: the engine with its driver, and the components that apply committed entries. */
 export class Replica implements ReplicaComponents {
   readonly genesisEntry: GenesisEntry;
   readonly driver: Driver;
   readonly applier: Applier;
+  readonly ancestry: AncestryKeeper;
   readonly checkpoints: Checkpointer | null;
   readonly installer: Installer | null;
   readonly skips: CommandSkipper;
@@ -70,7 +77,8 @@ export class Replica implements ReplicaComponents {
     const repeatMs = RESEND_HEARTBEATS * timing.heartbeatMs;
     this.#group = group;
     this.genesisEntry = genesisEntry;
-    this.driver = this.#makeDriver(lastStamp);
+    const identity = createLeaderIdentity(group);
+    this.driver = this.#makeDriver(lastStamp, identity);
     this.#skipsInLog = new SkipsInLog(this.driver);
     this.applier = this.#makeApplier();
     this.#reports = new MemberReports(group, repeatMs);
@@ -78,6 +86,7 @@ export class Replica implements ReplicaComponents {
     this.#ticker = new Ticker(machine, group, (cause) => this.applier.fail(cause), this.applier.version);
     this.installer = this.#makeInstaller();
     this.#retry = new Retry(group.platform.clock, repeatMs, () => group.wake());
+    this.ancestry = this.#makeAncestryKeeper(identity);
     this.#versionRaiser = new VersionRaiser(group, this.applier.version, this.#reports, this.#retry);
     this.skips = new CommandSkipper(this.#skipsInLog, group, this.applier, this.#reports, (what) => {
       const { entry, by, reason } = what;
@@ -112,7 +121,7 @@ export class Replica implements ReplicaComponents {
       this.checkpoints?.freeMemory();
   }
 
-  #makeDriver(lastStamp: number): Driver {
+  #makeDriver(lastStamp: number, identity: LeaderIdentity): Driver {
     const { options, self, platform, limits, bonds, wire, ownCluster } = this.#group;
     const { log, timing, leaseMs, preference } = options;
     const engine = {
@@ -126,7 +135,7 @@ export class Replica implements ReplicaComponents {
       commitDelayMs: timing.commitDelayMs ?? timing.heartbeatMs * COMMIT_DELAY_SHARE,
       awaitVotersMs: awaitVotersMs(timing),
       logsTimeJumps: options.machine.timeJumped !== undefined,
-      hasCalendar: options.machine.calendarLead !== undefined,
+      identity,
       leasesAreOrphaned: options.leasesAreOrphaned === true,
       isAlone: ownCluster.isBootstrappedAlone,
       trustsLog: options.leadsAloneAtOnce === true && options.rollbackDetector.isLogTrusted(log.group),
@@ -135,21 +144,27 @@ export class Replica implements ReplicaComponents {
       emit: (event) => this.#onDriverEvent(event),
       send: (to, message) => wire.sendMessage(to, message),
       keepaliveOf: (peer) => bonds.get(peer)?.pulse ?? null,
-      calendarLead: () => this.#calendarLeadMs(),
+      calendar: () => this.ancestry,
       onDiskFull: options.onDiskFull,
       fail: (error) => this.#group.fail(error),
       wake: () => this.#group.wake(),
     });
   }
 
-  /** The engine asks during a step, which an error must not interrupt. */
-  #calendarLeadMs(): number | null {
-    try {
-      return this.#group.options.machine.calendarLead?.(this.applier.version.current) ?? null;
-    } catch (error) {
-      this.applier.fail(error);
-      return null;
-    }
+  #makeAncestryKeeper(identity: LeaderIdentity): AncestryKeeper {
+    const group = this.#group;
+    return new AncestryKeeper({
+      context: group,
+      cluster: this.genesisEntry.genesis.cluster,
+      identity,
+      machine: group.options.machine,
+      driver: this.driver,
+      applier: this.applier,
+      ticker: this.#ticker,
+      skipsInLog: this.#skipsInLog,
+      bonds: group.bonds,
+      retry: this.#retry,
+    });
   }
 
   #makeApplier(): Applier {
@@ -167,7 +182,11 @@ export class Replica implements ReplicaComponents {
       driver: this.driver,
       onSyncEntryApplied: (payload, at) => group.sync?.onSyncEntryApplied(payload, at),
       ...(checkpoints?.paging == null ? {} : { mayApply: () => this.#mayApply() }),
-      onEntryApplied: (entry) => this.checkpoints?.onEntryApplied(entry),
+      onEntryApplied: (entry) => {
+        this.ancestry.inLog.onEntryApplied(entry);
+        this.checkpoints?.onEntryApplied(entry);
+      },
+      onInstalled: (at, time) => this.ancestry.inLog.onInstalled(at, time),
       applied: (at) => {
         group.staleness.applied(at.index);
         group.reads.applied(at.index);
@@ -227,6 +246,7 @@ export class Replica implements ReplicaComponents {
       skipsInLog: this.#skipsInLog,
       reports: this.#reports,
       start: restored.type === 'checkpoint' ? restored.loaded : null,
+      draftTable: () => this.ancestry.draftTable(),
       machineReport: () => this.#machineReport(),
       capture: (marker, entry) => captureState(state(), marker, entry),
       paged: {
@@ -405,6 +425,7 @@ export class Replica implements ReplicaComponents {
     const { clock } = this.#group.platform;
     this.#clockWatch.check(clock.now(), () => this.driver.clock);
     this.#versionRaiser.poll();
+    this.ancestry.poll();
     if (this.checkpoints !== null) this.checkpoints.poll();
     else {
       const report = { cut: null, format: 0, wanted: 0 as Index, ...this.#machineReport() };
@@ -413,6 +434,7 @@ export class Replica implements ReplicaComponents {
     this.#replayLag?.poll(clock.now());
     const appliedVersion = this.checkpoints?.format?.version ?? 0;
     this.#group.presences.setMarkerVersion(Math.max(appliedVersion, this.#skipsInLog.markerVersion));
+    this.#group.presences.setLogHasEpochs(this.ancestry.logHasEpochs);
     this.stallDetector.poll();
     this.stalls.poll();
   }
@@ -486,6 +508,7 @@ export class Replica implements ReplicaComponents {
 
   close(why: SmaltiError): void {
     this.skips.close(why);
+    this.ancestry.close(why);
     this.installer?.close();
     this.#replayLag?.close();
     this.#retry.close();
@@ -495,4 +518,10 @@ export class Replica implements ReplicaComponents {
     this.applier.stop();
     this.#ticker.close();
   }
+}
+
+function createLeaderIdentity({ platform, self }: GroupComponents): LeaderIdentity {
+  // Listings print the name, so it keeps only printable ASCII characters.
+  const host = (platform.host || memberId(self)).replace(/[^ -~]/g, '?').slice(0, MAX_HOST_LENGTH);
+  return { host, randomBytes: (length) => /* mark: term-is-random */ platform.random.bytes(length) };
 }

@@ -95,6 +95,8 @@ export interface ApplierDeps {
   readonly mayApply?: () => boolean;
   /** Called right after an entry is applied, before the next one. */
   onEntryApplied(entry: Entry): void;
+  /** Called when a checkpoint with this group time has replaced the state. */
+  onInstalled?(at: Cursor, time: number): void;
   /** Called after a batch of entries has been applied. */
   applied(at: Cursor): void;
   /** Called when the state machine has thrown. Nothing more is applied on this node. */
@@ -228,6 +230,7 @@ export class Applier {
     }
     this.#lastApplied = at;
     this.#skipsInLog.appliesFrom(at.index);
+    this.#deps.onInstalled?.(at, root?.time ?? 0);
     this.#sessions = sessions;
     this.version.installed(root?.machine.version ?? 1);
     this.#targetIndex = Math.max(this.#targetIndex, at.index) as Index;

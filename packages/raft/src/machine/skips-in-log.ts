@@ -1,6 +1,7 @@
 import {
   type Anchor,
   type ChunkName,
+  type ClusterId,
   type Cursor,
   type Entry,
   EntryKind,
@@ -14,6 +15,7 @@ import {
 import { decodeMarker, decodeOutcome } from '@smalti/core/checkpoint';
 import { decodeSkip, nameOfEntry, type Skip, sameEntry } from '@smalti/core/internal';
 import type { Consensus } from '../context/context.ts';
+import { recordOf } from '../engine/log/records.ts';
 
 /** The number of bytes of log entries to read in one batch. */
 const READ_BYTES = 1024 * 1024;
@@ -45,7 +47,7 @@ export interface LogSearchDeps {
 /**
  * Indexes the skip entries in the log. A skip entry comes after the entry that it skips, so a replica must know every skip in its log
  * before it applies that entry. An uncommitted skip may still be truncated, so applying waits until it is committed. This class also
- * indexes markers and agreed checkpoints beyond the applied index.
+ * indexes markers, agreed checkpoints and records with epochs beyond the applied index.
  */
 export class SkipsInLog {
   /** The number of entries that the searches have read. */
@@ -56,6 +58,7 @@ export class SkipsInLog {
   #skips: SkipAt[] = [];
   #agreedCheckpoints: AgreedAt[] = [];
   #markers: { readonly at: Cursor; readonly version: number }[] = [];
+  #epochRecords: { readonly at: Cursor; readonly cluster: ClusterId }[] = [];
   #lastMarker = 0 as Index;
   #isSearchComplete = false;
   #searchedAfter = 0 as Index;
@@ -108,6 +111,7 @@ export class SkipsInLog {
       if (entry.kind === EntryKind.marker) this.#noteMarker(entry);
       else if (entry.kind === EntryKind.skip) this.#noteSkip(entry);
       else if (entry.kind === EntryKind.outcome) this.#noteOutcome(entry);
+      else if (entry.kind === EntryKind.empty) this.#noteRecord(entry);
     }
   }
 
@@ -201,6 +205,23 @@ export class SkipsInLog {
   /** The format version of the newest checkpoint marker entry in the log, committed or not, or 0 if none is known. */
   get markerVersion(): number {
     return this.#markers.findLast((each) => this.#isStillInLog(each))?.version ?? 0;
+  }
+
+  /** Returns the index of the cluster's newest switch or table with epochs, committed or not, or 0 if none is known. */
+  lastEpochsIndex(cluster: ClusterId): number {
+    return (
+      this.#epochRecords.findLast((each) => each.cluster === cluster && this.#isStillInLog(each))?.at.index ??
+      0
+    );
+  }
+
+  #noteRecord(entry: Entry): void {
+    const record = recordOf(entry);
+    if (record?.type !== 'switch' && (record?.type !== 'table' || record.epochs.length === 0)) return;
+    this.#epochRecords = this.#insertInLogOrder(this.#epochRecords, {
+      at: cursorOf(entry),
+      cluster: record.cluster,
+    });
   }
 
   #noteMarker(entry: Entry): void {

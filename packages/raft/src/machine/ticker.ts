@@ -1,6 +1,7 @@
 import { type Cursor, type Entry, EntryKind, type StateMachine, type Timer } from '@smalti/core';
 import type { EntryDraft } from '@smalti/core/internal';
 import type { GroupContext } from '../context/context.ts';
+import { draftRecord } from '../engine/log/records.ts';
 import { encodeCalendarLead } from '../engine/time/calendar.ts';
 
 /** The minimum interval between tick entries, in milliseconds. It does not apply to a tick that a read is waiting for. */
@@ -29,7 +30,8 @@ interface HeldRead {
  * node the read was requested. A new leader also holds reads until it has applied an entry of its own term, because it does not know the
  * deadline before then.
  *
- * A change of calendar time is logged in a tick too, ahead of the reads and commands that wait.
+ * A change of calendar time is logged in a tick too, ahead of the reads and commands that wait. For a state machine without a calendar,
+ * a log record takes the place of that tick.
  */
 export class Ticker {
   readonly #machine: TickedMachine;
@@ -48,7 +50,9 @@ export class Ticker {
   /** The earliest monotonic time at which the next tick may be proposed, unless a read is waiting for that tick. */
   #nextTickAllowedAt = 0;
   #isPollScheduled = false;
-  #stopped: boolean;
+  #stopped = false;
+  /** True if the state machine has neither deadlines nor a calendar, so that no read depends on a tick. */
+  readonly #ignoresTime: boolean;
 
   constructor(
     machine: TickedMachine,
@@ -60,13 +64,19 @@ export class Ticker {
     this.#version = version;
     this.#context = context;
     this.#onMachineFailed = failed;
-    this.#stopped = machine.nextDeadline === undefined && machine.calendarLead === undefined;
+    this.#ignoresTime = machine.nextDeadline === undefined && machine.calendarLead === undefined;
+  }
+
+  /** True while a new lead is due, or has been proposed and not yet applied. */
+  get isChangingLead(): boolean {
+    return this.#setsCalendarLead || this.#context.consensus.dueCalendarLead !== null;
   }
 
   /** Handles a local or forwarded read. `proceed` passes the read to the engine, immediately or after a tick. */
   read(proceed: () => void): void {
     if (
       this.#stopped ||
+      this.#ignoresTime ||
       !this.#context.consensus.leads ||
       (this.#hasAppliedEarlierTerms() && !this.#setsCalendarLead && !this.#isDue())
     ) {
@@ -97,6 +107,7 @@ export class Ticker {
    */
   schedulePoll(): void {
     if (this.#stopped || this.#isPollScheduled) return;
+    if (this.#ignoresTime && this.#tickInFlight === null) return;
     if (!this.#context.consensus.leads && this.#timer === null && this.#held.length === 0) return;
     this.#isPollScheduled = true;
     this.#context.platform.scheduler.endOfTurn(() => {
@@ -164,8 +175,11 @@ export class Ticker {
   #proposeCalendarLead(): boolean {
     const change = this.#setsCalendarLead ? null : this.#context.consensus.dueCalendarLead;
     if (change === null) return false;
-    const [entry] =
-      this.#context.propose([{ kind: EntryKind.tick, payload: encodeCalendarLead(change) }]) ?? [];
+    const hasCalendar = this.#machine.calendarLead?.(this.#version.current) != null;
+    const draft = hasCalendar
+      ? { kind: EntryKind.tick, payload: encodeCalendarLead(change) }
+      : draftRecord({ type: 'clock', jumpMs: 0, lead: change });
+    const [entry] = this.#context.propose([draft]) ?? [];
     if (entry !== undefined) this.#setTickInFlight(entry, true);
     return entry !== undefined;
   }

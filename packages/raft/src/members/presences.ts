@@ -14,6 +14,9 @@ const MIN_EXTENSION_PROTOCOL = 3;
 /** The first group protocol version whose nodes can read checkpoint format 2. */
 export const MIN_FORMAT_2_PROTOCOL = 4;
 
+/** The first group protocol version whose leaders log the epochs that the archive's layout 2 needs. */
+export const MIN_LAYOUT_2_PROTOCOL = 5;
+
 /** The state of a node's process. */
 export type PresenceState = Omit<Presence, 'type'>;
 
@@ -39,6 +42,7 @@ export class Presences {
   readonly #processes = new Map<MemberKey, PeerProcess>();
   #ownPresence = INITIAL_PRESENCE;
   #markerVersion = 0;
+  #logHasEpochs = false;
 
   constructor(
     context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'send'>,
@@ -135,8 +139,16 @@ export class Presences {
     for (const [, bond] of this.#bonds.entries()) this.closeIfTooOld(bond);
   }
 
+  /** Records whether the group has switched to the archive's layout 2. Like a marker, the switch counts before it is committed. */
+  setLogHasEpochs(hasEpochs: boolean): void {
+    if (hasEpochs === this.#logHasEpochs) return;
+    this.#logHasEpochs = hasEpochs;
+    for (const [, bond] of this.#bonds.entries()) this.closeIfTooOld(bond);
+  }
+
   /** The oldest group protocol version whose nodes can decode this node's log and checkpoints. */
   get minPeerProtocol(): number {
+    if (this.#logHasEpochs) return MIN_LAYOUT_2_PROTOCOL;
     const stored = this.#checkpointStore?.manifests().findLast(({ agreed }) => agreed)?.format ?? 0;
     if (Math.max(this.#markerVersion, stored) >= 2) return MIN_FORMAT_2_PROTOCOL;
     const isExtended = this.#context.consensus.configuration.extension !== undefined;
@@ -176,10 +188,14 @@ export class Presences {
 
 function closeIfOlderThan(bond: Bond, minProtocol: number): boolean {
   if (bond.protocol >= /* mark: accepted-protocol */ minProtocol) return false;
-  const text =
-    minProtocol === MIN_FORMAT_2_PROTOCOL
-      ? `this group's checkpoints have format 2, which ${bond.peer.id} cannot read: upgrade that node to a release after 0.5.0`
-      : `this group uses the option voters or ephemeral, which ${bond.peer.id} does not support: upgrade that node to a release after 0.2.0`;
-  bond.close('VERSION_MISMATCH', text);
+  bond.close('VERSION_MISMATCH', describeMismatch(bond.peer.id, minProtocol));
   return true;
+}
+
+function describeMismatch(id: string, minProtocol: number): string {
+  if (minProtocol === MIN_LAYOUT_2_PROTOCOL)
+    return `this group's archive has layout 2, which ${id} cannot write: upgrade that node to a release after 0.6.0`;
+  return minProtocol === MIN_FORMAT_2_PROTOCOL
+    ? `this group's checkpoints have format 2, which ${id} cannot read: upgrade that node to a release after 0.5.0`
+    : `this group uses the option voters or ephemeral, which ${id} does not support: upgrade that node to a release after 0.2.0`;
 }

@@ -148,7 +148,15 @@ export class ModelNode {
       uploader,
       logUploader: (source) => new LogUploader(client, source),
       memory: this.memory,
-      machine: { calendarLead: () => this.#leadMs },
+      ancestry: {
+        current: () => ({
+          index: this.#stateAtIsolation?.commit ?? log.points.length,
+          time: 0,
+          leadMs: this.#leadMs,
+          epochs: [],
+          origin: null,
+        }),
+      },
       everyMs: ARCHIVE_EVERY_MS,
       platform,
     });

@@ -280,9 +280,9 @@ export const BUGS: readonly Bug[] = [
       symptom: /wrong time|a time restores the wrong state/,
     },
     'lead-from-clock-status': {
-      what: 'A leader that has lost its quorum dates its last entries without the calendar lead',
+      what: 'A leader dates its entries without the calendar lead',
       seed: 129,
-      marks: { 'applied-lead': 'status.clock.leadMs' },
+      marks: { 'applied-lead': '0' },
       symptom: /wrong time|a time restores the wrong state/,
     },
     'later-skip-dropped': {

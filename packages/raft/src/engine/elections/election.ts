@@ -1,7 +1,7 @@
-import { type Cursor, EntryKind, type Index, type MemberKey, type Term } from '@smalti/core';
+import { type Cursor, type Index, type MemberKey, type Term } from '@smalti/core';
 import { memberId } from '@smalti/core/internal';
 import type { PreVote, Vote, VoteReply } from '../messages.ts';
-import { nextStamp, stageEntries } from '../persistence.ts';
+import { stageElection } from '../persistence.ts';
 import { isBoundByLease, leaderIsAlive } from '../reads/lease.ts';
 import { forgetReads } from '../reads/reads.ts';
 import { broadcastAppends, trackedPeers, trackPeer } from '../replication/replication.ts';
@@ -333,9 +333,7 @@ function becomeLeader(core: Core): void {
   // Raft §8: commits and reads must wait for an entry of the new term.
   core.termStart = (core.log.last.index + 1) as Index;
   allowUnloggedDowntime(core);
-  const stamp = nextStamp(core);
-  const empty = { kind: EntryKind.empty, payload: new Uint8Array(0) };
-  stageEntries(core, core.options.framer.seal([empty], (core.log.last.index + 1) as Index, core.term, stamp));
+  const stamp = stageElection(core);
   // This value is not used before the first entry of this term is committed.
   core.committedStamp = stamp;
   core.heartbeatAt = core.now;

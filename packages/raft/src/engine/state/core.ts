@@ -17,6 +17,13 @@ import {
   type TimeReference,
 } from './substates.ts';
 
+/** A leader logs these facts with its election, so that an archive can distinguish the copies of a cluster. */
+export interface LeaderIdentity {
+  readonly host: string;
+  /** Returns unpredictable bytes. The engine's seed is too short to differ reliably among copies. */
+  randomBytes(length: number): Uint8Array;
+}
+
 /** The timeouts, in milliseconds, and limits of one engine. */
 export interface EngineOptions {
   readonly self: MemberKey;
@@ -51,8 +58,8 @@ export interface EngineOptions {
   readonly trustsLog?: boolean;
   /** True if the state machine has leases, in which case jumps of group time must be logged. */
   readonly logsTimeJumps?: boolean;
-  /** True if the state machine has calendar time. */
-  readonly hasCalendar?: boolean;
+  /** Without an identity, a leader logs no records: the entry of its election is empty, as in plain Raft. */
+  readonly identity?: LeaderIdentity;
   /** True if no holder of a lease in the recovered state is still running. */
   readonly leasesAreOrphaned?: boolean;
 }
@@ -436,7 +443,7 @@ export function diskIsStalled(core: Core): boolean {
   return oldest !== undefined && core.now >= oldest.at + core.options.diskStallMs;
 }
 
-/** The engine's only source of randomness (mulberry32). It is seeded, so equal inputs give equal effects. */
+/** The engine's source of random timeouts (mulberry32). It is seeded, so equal inputs give equal effects. */
 export class SeededRandom {
   #state: number;
 

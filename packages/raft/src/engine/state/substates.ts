@@ -67,6 +67,8 @@ export interface Clocks {
   electionAt: number;
   /** This node's clock at its last step as leader. */
   own: number;
+  /** Leader only: group time's offset from the monotonic clock, without a step that has yet to be logged. */
+  steady: number;
   /** Caches the highest wall clock offset that a majority of the voters has reached, with the inputs from which that offset was computed. */
   majority: { readonly ahead: number; readonly own: number; readonly of: Configuration } | null;
   /** When this node last requested the peers' clocks because its own clock differed from group time. */
@@ -84,6 +86,7 @@ export function newClocks(): Clocks {
     bounds: new Map(),
     electionAt: never,
     own: 0,
+    steady: 0,
     majority: null,
     askedAt: never,
     announcedAt: never,

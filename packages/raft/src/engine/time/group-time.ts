@@ -125,7 +125,7 @@ export function isClockRequestDue(core: Core): boolean {
   const { clocks, now, wall } = core;
   if (now < clocks.askedAt + CLOCK_REQUEST_INTERVAL_MS) return false;
   const aheadMs = wall - groupTime(core, now, wall);
-  if ((core.options.hasCalendar ? Math.abs(aheadMs) : aheadMs) < CLOCK_SKEW_THRESHOLD_MS) return false;
+  if (Math.abs(aheadMs) < CLOCK_SKEW_THRESHOLD_MS) return false;
   clocks.askedAt = now;
   return true;
 }

@@ -1,5 +1,5 @@
-import { type Entry, EntryKind, type Index, readSafeInteger, writeSafeInteger } from '@smalti/core';
-import { membersOf } from '@smalti/core/internal';
+import { EntryKind, readSafeInteger, writeSafeInteger } from '@smalti/core';
+import { type EntryDraft, membersOf } from '@smalti/core/internal';
 import type { Core } from '../state/core.ts';
 import { groupTime } from './group-time.ts';
 
@@ -18,6 +18,10 @@ const MAX_RATE = 1 + 1 / 64;
 /** Absorbs the rounding of timestamps, and small corrections from the peers' clocks. */
 const SLACK_MS = 4;
 export const JUMP_BYTES = 8;
+/** A tick that begins a term has random bytes after its jump. With one more byte, released nodes would read a lead. */
+export const ELECTION_TICK_BYTES = 15;
+/** A sudden change of the clock by this much is a step, which is logged for every state machine. Anything less counts as drift. */
+export const MIN_CLOCK_STEP_MS = 1_000;
 
 function maxStampWithoutJump({ stampCeiling: { time, at }, now }: Core): number {
   return time + (now - at) * MAX_RATE;
@@ -49,17 +53,42 @@ function allowUnloggedJump(core: Core, stamp: number): void {
   core.stampCeiling = { time: stamp + SLACK_MS, at: core.now };
 }
 
-/** Leader only: returns the tick entry that must precede an entry with this timestamp, or null if group time has not jumped. */
-export function tickForTimeJump(core: Core, stamp: number): Entry | null {
+/**
+ * Leader only: returns the step that group time has taken to reach `time`, or 0. The excess over `stampCeiling` would not do, because
+ * that ceiling gains almost a minute in an idle hour.
+ */
+export function clockStepMs({ clocks, options, lastStamp }: Core, time: number, now: number): number {
+  const stepMs = time - now - clocks.steady;
+  return stepMs < MIN_CLOCK_STEP_MS || lastStamp === 0 || options.identity === undefined
+    ? 0
+    : Math.round(stepMs);
+}
+
+/** Called by the leader whenever a heartbeat is due, so that drift never adds up to a step. */
+export function absorbDrift(core: Core): void {
+  const time = groupTime(core, core.now, core.wall);
+  if (clockStepMs(core, time, core.now) === 0) core.clocks.steady = time - core.now;
+}
+
+/**
+ * Leader only: returns the tick that must precede an entry with this timestamp, or null if no lease could end early.
+ *
+ * @param stepMs the result of {@link clockStepMs}. The tick holds the whole step, so that one entry describes it.
+ */
+export function tickForTimeJump(core: Core, stamp: number, stepMs: number): EntryDraft | null {
   const ceiling = maxStampWithoutJump(core);
   if (stamp <= ceiling) return null;
   allowUnloggedJump(core, stamp);
   // The genesis entry has no timestamp, and no lease exists before the first entry that has one.
   if (!core.options.logsTimeJumps || core.lastStamp === 0) return null;
-  const payload = new Uint8Array(JUMP_BYTES);
-  writeSafeInteger(new DataView(payload.buffer), 0, Math.ceil(stamp + SLACK_MS - ceiling));
-  const index = (core.log.last.index + 1) as Index;
-  return core.options.framer.seal([{ kind: EntryKind.tick, payload }], index, core.term, stamp)[0] ?? null;
+  const beginsTerm = core.log.last.term !== core.term;
+  const random = beginsTerm
+    ? core.options.identity?.randomBytes(ELECTION_TICK_BYTES - JUMP_BYTES)
+    : undefined;
+  const payload = new Uint8Array(random === undefined ? JUMP_BYTES : ELECTION_TICK_BYTES);
+  writeSafeInteger(new DataView(payload.buffer), 0, Math.max(stepMs, Math.ceil(stamp + SLACK_MS - ceiling)));
+  payload.set(random ?? [], JUMP_BYTES);
+  return { kind: EntryKind.tick, payload };
 }
 
 /** Returns the jump that a tick's payload records, in milliseconds; 0 for an ordinary tick. */

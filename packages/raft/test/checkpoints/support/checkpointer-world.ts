@@ -115,6 +115,7 @@ export class CheckpointerNode {
     };
     this.reports = new MemberReports(context, REPEAT_MS);
     this.checkpointer = new Checkpointer({
+      draftTable: () => [],
       context,
       options: resolveCheckpointOptions({ ...options, store: this.store }, { durable: this.isLogDurable }),
       log: {

@@ -23,7 +23,7 @@ class Leader extends EngineHarness {
   readonly #rounds = new Map<string, number>();
 
   constructor(ownAheadMs: number, options: EngineHarnessOptions = {}) {
-    const tune = { hasCalendar: true, electionMinMs: 60_000, electionMaxMs: 60_001 };
+    const tune = { electionMinMs: 60_000, electionMaxMs: 60_001 };
     super({ lastStamp: TRUE_WALL_MS + 2 * HOUR_MS, tune, ...options });
     this.wallAhead = TRUE_WALL_MS + ownAheadMs;
     const others = [...(options.voters ?? ['b', 'c']), ...(options.outgoing ?? [])].filter(
