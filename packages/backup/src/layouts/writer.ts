@@ -20,12 +20,17 @@ export class ArchiveWriter {
     mayForgetOld: false,
   };
 
-  constructor(client: ArchiveClient, source: LogSource, _ancestry: AncestryPort, options: ArchiveWriterOptions) {
+  constructor(
+    client: ArchiveClient,
+    source: LogSource,
+    _ancestry: AncestryPort,
+    options: ArchiveWriterOptions,
+  ) {
     this.checkpoints = options.previous?.checkpoints ?? new ArchiveUploader(client, options);
     this.log = new LogUploader(client, source);
   }
 
-  async prepare(_signal: AbortSignal): Promise<boolean> {
+  async prepare(_signal: AbortSignal, _mayWait = true): Promise<boolean> {
     return false;
   }
 }

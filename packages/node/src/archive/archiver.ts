@@ -1,4 +1,5 @@
-import { type ArchiveClient, type ArchiveUploader, chunkSourceOf, type LogSource } from '@smalti/backup';
+import { type ArchiveClient, chunkSourceOf, type LogSource } from '@smalti/backup';
+import type { ArchiveWriter } from '@smalti/backup/internal';
 import {
   backoffMs,
   type ClusterId,
@@ -15,7 +16,7 @@ import type { ArchiveStatus } from '../service/archive-status.ts';
 import type { KvCheckpoints } from '../service/kv-checkpoints.ts';
 import { ArchiveCalendar } from './archive-calendar.ts';
 import type { ArchiveMemory } from './archive-memory.ts';
-import { LogArchiver, type LogArchiverDeps } from './log-archiver.ts';
+import { LogArchiver } from './log-archiver.ts';
 import { UploadPolicy } from './upload-policy.ts';
 
 /**
@@ -43,14 +44,19 @@ export const NON_LEADER_STATUS: Omit<Archiver['status'], 'uploads'> = {
   bytes: null,
   error: null,
   warnings: [],
+  layout: null,
+  waitsFor: null,
+  advice: null,
 };
+
+type Writer = Pick<ArchiveWriter, keyof ArchiveWriter>;
 
 export interface ArchiverDeps {
   readonly group: AnyGroup;
   readonly checkpoints: KvCheckpoints;
   readonly client: Pick<ArchiveClient, 'location' | 'trouble'>;
-  readonly uploader: ArchiveUploader;
-  readonly logUploader: (source: LogSource) => LogArchiverDeps['uploader'];
+  /** Creates the writer for this node's leadership in `term`. */
+  readonly createWriter: (source: LogSource, term: number) => Writer;
   readonly memory: ArchiveMemory;
   readonly ancestry: Pick<AncestryPort, 'current'>;
   /** The maximum time between two archived checkpoints. */
@@ -61,6 +67,8 @@ export interface ArchiverDeps {
 /** The archiver's state during one period of leadership. Times are on the monotonic clock. */
 interface Leadership {
   readonly cluster: ClusterId;
+  readonly term: number;
+  readonly writer: Writer;
   readonly ended: AbortController;
   readonly log: LogArchiver;
   readonly policy: UploadPolicy;
@@ -81,7 +89,11 @@ interface Leadership {
   error: string | null;
   retryAt: number;
   failures: number;
+  /** True from a change of the layout until a checkpoint has been requested for it. */
+  needsCheckpoint: boolean;
+  /** True while a backup runs, including the writer's preparation, after which an upload may not be due. */
   isBusy: boolean;
+  isUploading: boolean;
 }
 
 /**
@@ -99,6 +111,7 @@ export class Archiver {
   /** The promise of the previous backup, which may still be cleaning up after an abort. */
   #runningBackup = Promise.resolve();
   #timer: Timer | null = null;
+  #isFinishing = false;
   #isClosed = false;
 
   constructor(deps: ArchiverDeps) {
@@ -111,13 +124,24 @@ export class Archiver {
 
   get status(): Pick<
     ArchiveStatus,
-    'index' | 'logIndex' | 'ageMs' | 'bytes' | 'error' | 'warnings' | 'uploads'
+    | 'index'
+    | 'logIndex'
+    | 'ageMs'
+    | 'bytes'
+    | 'error'
+    | 'warnings'
+    | 'uploads'
+    | 'layout'
+    | 'waitsFor'
+    | 'advice'
   > {
-    const { client, uploader, platform } = this.#deps;
+    const { client, platform } = this.#deps;
     const leadership = this.#leadership;
     const uploads = { ...this.#uploadCounts };
     if (leadership === null) return { ...NON_LEADER_STATUS, uploads };
-    const { log } = leadership;
+    const { log, writer, cluster } = leadership;
+    const uploader = writer.checkpoints;
+    const { layout, waitsFor, mayForgetOld } = writer.status;
     const newest = uploader.listed?.newest ?? null;
     // Before its first upload, and after that was lost or damaged, a leader knows only what the listing shows.
     const hasUpload = leadership.uploaded !== null && (newest?.index ?? 0) >= leadership.uploaded;
@@ -135,6 +159,11 @@ export class Archiver {
       error: leadership.error ?? log.error ?? client.trouble,
       warnings: [...uploader.warnings, ...(log.gap === null ? [] : [log.gap])],
       uploads,
+      layout,
+      waitsFor,
+      advice: mayForgetOld
+        ? `the backups in layout 1 are past their retention period; to delete them, run: smalti forget ${client.location} --cluster ${cluster} --old-layout`
+        : null,
     };
   }
 
@@ -161,6 +190,7 @@ export class Archiver {
    */
   async finish(): Promise<void> {
     const { client, memory, platform } = this.#deps;
+    this.#isFinishing = true;
     this.#backUpIfDue();
     const last = this.#leadership ?? this.#previousLeadership;
     const commit = (): number => (last === this.#leadership ? this.#log.commit : (last?.lastCommit ?? 0));
@@ -197,7 +227,8 @@ export class Archiver {
   async #uploadRest(last: Leadership, isArchived: () => boolean): Promise<void> {
     await last.log.flush();
     if (last === this.#leadership && last.log.restorableIndex === null) {
-      // The archive has no checkpoint yet that the log can follow.
+      // The archive has no checkpoint yet that the log can follow. A preparation that began earlier may end without an upload.
+      if (last.writer.status.layout === null) await this.#runningBackup;
       last.retryAt = 0;
       this.#backUpIfDue();
       await this.#runningBackup;
@@ -216,7 +247,7 @@ export class Archiver {
   }
 
   #backUpIfDue(): void {
-    const { group, uploader, platform, everyMs } = this.#deps;
+    const { group, platform } = this.#deps;
     const status = this.#isClosed ? null : group.status();
     this.#timer?.cancel();
     if (status?.role !== 'leader' || status.cluster === null || status.checkpoints?.diverged != null) {
@@ -225,31 +256,41 @@ export class Archiver {
     }
     const now = platform.clock.now();
     this.#timer = platform.clock.setTimer(CHECK_EVERY_MS, () => this.#backUpIfDue());
-    this.#leadership ??= this.#beginLeadership(status.cluster);
+    if (this.#leadership?.term !== status.term) this.#endLeadership();
+    this.#leadership ??= this.#beginLeadership(status.cluster, status.term);
     const leadership = this.#leadership;
     leadership.log.check();
-    const newest = this.#uploadableCheckpoints().at(-1);
+    const newest = this.#uploadableCheckpoints(leadership).at(-1);
     if (newest !== undefined) leadership.policy.observe(newest);
     if (leadership.isBusy || now < leadership.retryAt) return;
+    leadership.isBusy = true;
+    this.#runningBackup = this.#runningBackup.then(() => this.#backUp(leadership));
+  }
+
+  /** Decides whether to upload the newest checkpoint, to take a new one for the upload, or neither. */
+  #planUpload(leadership: Leadership): 'newest' | 'new' | null {
+    const { group, platform, everyMs } = this.#deps;
+    if (leadership.writer.status.layout === null) return null;
+    if (leadership.needsCheckpoint) return 'new';
+    const now = platform.clock.now();
+    const newest = this.#uploadableCheckpoints(leadership).at(-1);
     const isDue =
       newest !== undefined &&
       newest.anchor.index !== leadership.uploaded &&
       (leadership.uploaded === null ||
         leadership.error !== null ||
-        leadership.policy.mustUpload(newest, status.checkpoints?.requested ?? 0));
+        leadership.policy.mustUpload(newest, group.status().checkpoints?.requested ?? 0));
     // If a copy has continued the path of an idle group, only new entries give that group a path of its own.
-    const isForked = !isDue && uploader.hasSecondWriter && !leadership.hasAnsweredFork;
+    const isForked = !isDue && leadership.writer.checkpoints.hasSecondWriter && !leadership.hasAnsweredFork;
+    const isRecent = leadership.completeAt !== null && now - leadership.completeAt < everyMs;
     if (isForked) leadership.hasAnsweredFork = true;
-    else if (!isDue && leadership.completeAt !== null && now - leadership.completeAt < everyMs) return;
+    else if (!isDue && isRecent && leadership.error === null) return null;
     // A checkpoint with a corrupt local chunk can never be uploaded, so new checkpoints are still taken on schedule while uploads fail.
-    const isScheduled = !isDue || (leadership.error !== null && now - leadership.takenAt >= everyMs);
-    if (isScheduled) leadership.takenAt = now;
-    leadership.isBusy = true;
-    this.#runningBackup = this.#runningBackup.then(() => this.#backUp(leadership, isScheduled));
+    return !isDue || (leadership.error !== null && now - leadership.takenAt >= everyMs) ? 'new' : 'newest';
   }
 
-  #beginLeadership(cluster: ClusterId): Leadership {
-    const { checkpoints, uploader, logUploader, everyMs, platform } = this.#deps;
+  #beginLeadership(cluster: ClusterId, term: number): Leadership {
+    const { checkpoints, createWriter, everyMs, platform } = this.#deps;
     const now = platform.clock.now();
     this.#previousLeadership?.log.abort();
     this.#previousLeadership = null;
@@ -258,23 +299,27 @@ export class Archiver {
       !leadership.ended.signal.aborted || anchor.index <= leadership.lastCommit;
     // An upload of a checkpoint changes the archive, and lists it too.
     const unlessBusy = async (check: () => Promise<boolean>): Promise<boolean> =>
-      !leadership.isBusy && (await check()) && !leadership.isBusy;
+      !leadership.isUploading && (await check()) && !leadership.isUploading;
     // An upload finds lost objects. While checkpoints are skipped, a listing has to find them.
     const hasLostObjects = async (signal: AbortSignal): Promise<boolean> =>
-      this.#uploadableCheckpoints().at(-1)?.anchor.index !== leadership.uploaded &&
-      (await uploader.hasLostObjects(signal));
+      this.#uploadableCheckpoints(leadership).at(-1)?.anchor.index !== leadership.uploaded &&
+      (await writer.checkpoints.hasLostObjects(signal));
+    const source: LogSource = {
+      cluster,
+      log: this.#log,
+      checkpoints: () => checkpoints.store.manifests().filter((each) => each.agreed && isOfTerm(each)),
+      date: (entries, previousMs) => this.#entryDater.date(entries, previousMs),
+      warn: (message) => platform.logger.warn(message),
+    };
+    const writer = createWriter(source, term);
     const log: LogArchiver = new LogArchiver({
-      uploader: logUploader({
-        cluster,
-        log: this.#log,
-        checkpoints: () => checkpoints.store.manifests().filter((each) => each.agreed && isOfTerm(each)),
-        date: (entries, previousMs) => this.#entryDater.date(entries, previousMs),
-        warn: (message) => platform.logger.warn(message),
-      }),
+      uploader: writer.log,
       checkpoints: {
         hasChanged: (signal, segments) =>
-          unlessBusy(async () => (await uploader.hasChanged(signal, segments)) || hasLostObjects(signal)),
-        isEmptied: (signal) => unlessBusy(() => uploader.isEmptied(signal)),
+          unlessBusy(
+            async () => (await writer.checkpoints.hasChanged(signal, segments)) || hasLostObjects(signal),
+          ),
+        isEmptied: (signal) => unlessBusy(() => writer.checkpoints.isEmptied(signal)),
       },
       everyMs,
       platform,
@@ -289,6 +334,8 @@ export class Archiver {
     });
     const leadership: Leadership = {
       cluster,
+      term,
+      writer,
       ended: new AbortController(),
       log,
       policy: new UploadPolicy({
@@ -308,7 +355,9 @@ export class Archiver {
       error: null,
       retryAt: now,
       failures: 0,
+      needsCheckpoint: false,
       isBusy: false,
+      isUploading: false,
     };
     this.#rememberElection(leadership).catch(() => {});
     return leadership;
@@ -338,31 +387,20 @@ export class Archiver {
     await group.readBarrier({ signal });
   }
 
-  async #backUp(leadership: Leadership, isScheduled: boolean): Promise<void> {
-    const { checkpoints, client, uploader, memory, platform } = this.#deps;
-    const { clock, logger } = platform;
+  async #backUp(leadership: Leadership): Promise<void> {
+    const { clock, logger } = this.#deps.platform;
     const { signal } = leadership.ended;
     try {
       signal.throwIfAborted();
-      const startedAt = clock.now();
-      // In an idle group this returns the last checkpoint, and the upload only confirms that the archive still has it.
-      if (isScheduled) await checkpoints.take({ timeoutMs: CHECKPOINT_TIMEOUT_MS, signal });
-      await this.#uploadBeforeDrop(leadership);
-      const { policy, archiveChanges } = leadership;
-      const manifest = this.#uploadableCheckpoints().at(-1);
-      if (manifest === undefined) throw new Error('this node has no agreed checkpoint');
-      const { index, time } = await policy.track(manifest, () => this.#upload(manifest, leadership));
-      memory.noteUpload(leadership.cluster, client.location, { index, time });
-      const isUnchanged = leadership.archiveChanges === archiveChanges;
-      leadership.log.refresh(isUnchanged ? uploader.listedCheckpoints : null);
-      const completeAt = isScheduled ? startedAt : this.#toMonotonicTime(time);
-      if (index !== leadership.uploaded || leadership.error !== null)
-        logger.info('archived a checkpoint', { index });
-      leadership.completeAt = Math.max(completeAt, leadership.completeAt ?? completeAt);
-      if (isUnchanged) leadership.uploaded = index;
-      leadership.error = null;
-      leadership.failures = 0;
-      this.#uploadCounts.done += 1;
+      if (await leadership.writer.prepare(signal, !this.#isFinishing)) {
+        leadership.needsCheckpoint = true;
+        leadership.uploaded = null;
+      }
+      signal.throwIfAborted();
+      const plan = this.#planUpload(leadership);
+      if (plan === null) return;
+      leadership.isUploading = true;
+      await this.#uploadCheckpoint(leadership, plan === 'new');
     } catch (error) {
       if (signal.aborted) return;
       leadership.error = error instanceof Error ? error.message : String(error);
@@ -371,14 +409,42 @@ export class Archiver {
       leadership.retryAt = clock.now() + retryAfterMs;
       this.#uploadCounts.failed += 1;
     } finally {
+      leadership.isUploading = false;
       leadership.isBusy = false;
     }
+  }
+
+  async #uploadCheckpoint(leadership: Leadership, isScheduled: boolean): Promise<void> {
+    const { checkpoints, client, memory, platform } = this.#deps;
+    const startedAt = platform.clock.now();
+    if (isScheduled) {
+      leadership.takenAt = startedAt;
+      leadership.needsCheckpoint = false;
+      // In an idle group this returns the last checkpoint, and the upload only confirms that the archive still has it.
+      await checkpoints.take({ timeoutMs: CHECKPOINT_TIMEOUT_MS, signal: leadership.ended.signal });
+    }
+    await this.#uploadBeforeDrop(leadership);
+    const { policy, archiveChanges, writer } = leadership;
+    const manifest = this.#uploadableCheckpoints(leadership).at(-1);
+    if (manifest === undefined) throw new Error('this node has no agreed checkpoint');
+    const { index, time } = await policy.track(manifest, () => this.#upload(manifest, leadership));
+    memory.noteUpload(leadership.cluster, client.location, { index, time });
+    const isUnchanged = leadership.archiveChanges === archiveChanges;
+    leadership.log.refresh(isUnchanged ? writer.checkpoints.listedCheckpoints : null);
+    const completeAt = isScheduled ? startedAt : this.#toMonotonicTime(time);
+    if (index !== leadership.uploaded || leadership.error !== null)
+      platform.logger.info('archived a checkpoint', { index });
+    leadership.completeAt = Math.max(completeAt, leadership.completeAt ?? completeAt);
+    if (isUnchanged) leadership.uploaded = index;
+    leadership.error = null;
+    leadership.failures = 0;
+    this.#uploadCounts.done += 1;
   }
 
   /** Uploads a skipped checkpoint from before a large deletion. A failure must not hold up the newest checkpoint. */
   async #uploadBeforeDrop(leadership: Leadership): Promise<void> {
     const { logger } = this.#deps.platform;
-    const manifest = leadership.policy.takeBeforeDrop(this.#uploadableCheckpoints());
+    const manifest = leadership.policy.takeBeforeDrop(this.#uploadableCheckpoints(leadership));
     if (manifest === undefined) return;
     const { index } = manifest.anchor;
     try {
@@ -393,8 +459,8 @@ export class Archiver {
     }
   }
 
-  async #upload(manifest: Manifest, { cluster, ended: { signal } }: Leadership) {
-    const { checkpoints, client, uploader, memory, platform } = this.#deps;
+  async #upload(manifest: Manifest, { cluster, writer, ended: { signal } }: Leadership) {
+    const { checkpoints, client, memory, platform } = this.#deps;
     const { clock, scheduler } = platform;
     const timeSlice = new TimeSlice(clock, scheduler, { ms: SLICE_MS, most: Number.POSITIVE_INFINITY });
     const lease = checkpoints.store.lease(manifest.root, clock.now() + CHECKPOINT_LEASE_MS);
@@ -410,7 +476,7 @@ export class Archiver {
       timeSlice.begin();
     };
     try {
-      return await uploader.upload({
+      return await writer.checkpoints.upload({
         manifest,
         parts: chunkSourceOf(checkpoints.store),
         signal,
@@ -429,10 +495,12 @@ export class Archiver {
     }
   }
 
-  /** Returns the agreed checkpoints, oldest first, for which the log has the later entries that are needed to date them. */
-  #uploadableCheckpoints(): Manifest[] {
+  /** Returns the agreed checkpoints, oldest first, that the writer accepts, and that the log's later entries can date. */
+  #uploadableCheckpoints({ writer }: Leadership): Manifest[] {
     const manifests = this.#deps.checkpoints.store.manifests();
-    return manifests.filter(({ agreed, anchor }) => agreed && anchor.index >= this.#log.base);
+    return manifests.filter(
+      ({ agreed, anchor }) => agreed && anchor.index >= Math.max(this.#log.base, writer.minCheckpointIndex),
+    );
   }
 
   /** Converts group time to the monotonic clock. */

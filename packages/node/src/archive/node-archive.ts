@@ -1,4 +1,5 @@
-import { ArchiveClient, ArchiveUploader, chunkArchive, DEFAULT_RETENTION, LogUploader } from '@smalti/backup';
+import { ArchiveClient, chunkArchive, DEFAULT_RETENTION } from '@smalti/backup';
+import { ArchiveWriter } from '@smalti/backup/internal';
 import {
   type AnyStateMachine,
   type CheckpointArchive,
@@ -7,6 +8,7 @@ import {
   invariant,
   isSnapshotStateMachine,
 } from '@smalti/core';
+import type { AncestryPort } from '@smalti/core/internal';
 import type { Platform } from '@smalti/raft';
 import { ancestryOf } from '@smalti/raft/internal';
 import type { AnyGroup } from '../machine/node-machine.ts';
@@ -33,10 +35,12 @@ export class NodeArchive {
   readonly #client: ArchiveClient;
   readonly #archiveMemory: ArchiveMemory;
   readonly #platform: Platform;
-  readonly #uploader: ArchiveUploader;
-  readonly #backupEveryMs: number;
+  readonly #writerOptions: Omit<ConstructorParameters<typeof ArchiveWriter>[3], 'term'>;
   readonly #store: CheckpointArchive;
   #archiver: Archiver | null = null;
+  #ancestry: AncestryPort | null = null;
+  /** The writer of the newest leadership, whose caches and counters the next one takes over. */
+  #writer: ArchiveWriter | undefined;
   #receivedBytes = 0;
 
   private constructor(
@@ -54,16 +58,18 @@ export class NodeArchive {
     this.#archiveMemory = memory;
     this.#platform = { ...platform, logger };
     this.#store = archive;
-    this.#backupEveryMs = settings.archiveEveryMs ?? DEFAULT_EVERY_MS;
-    this.#uploader = new ArchiveUploader(this.#client, {
+    const everyMs = settings.archiveEveryMs ?? DEFAULT_EVERY_MS;
+    this.#writerOptions = {
+      everyMs,
+      isRequested: settings.archiveLayout === '2',
       retention: {
         generations,
         days,
         keepsLastDay: (settings.archiveGenerations ?? Infinity) > DEFAULT_RETENTION.generations,
       },
-      maxGapMs: Math.min(this.#backupEveryMs, DAY_MS) + GAP_TOLERANCE_MS,
+      maxGapMs: Math.min(everyMs, DAY_MS) + GAP_TOLERANCE_MS,
       warn: (message) => logger.warn(message),
-    });
+    };
     const source = chunkArchive(new ArchiveClient(archive, platform, CATCH_UP_ATTEMPTS));
     this.parts = {
       open: async (...args) => {
@@ -105,8 +111,9 @@ export class NodeArchive {
     return {
       location: this.#client.location,
       ...status,
+      history: this.#ancestry?.current()?.epochs.at(-1)?.id.slice(0, 8) ?? null,
       warnings: [...(status.warnings ?? []), ...ofStore],
-      sentBytes: this.#uploader.uploadedBytes,
+      sentBytes: this.#writer?.checkpoints.uploadedBytes ?? 0,
       receivedBytes: this.#receivedBytes,
     };
   }
@@ -116,15 +123,20 @@ export class NodeArchive {
    * closes the group.
    */
   serve(group: AnyGroup, checkpoints: KvCheckpoints): Archiver {
+    const ancestry = ancestryOf(group);
+    this.#ancestry = ancestry;
     this.#archiver = new Archiver({
       group,
       checkpoints,
       client: this.#client,
-      uploader: this.#uploader,
-      logUploader: (source) => new LogUploader(this.#client, source),
+      createWriter: (source, term) => {
+        const options = { ...this.#writerOptions, term, previous: this.#writer };
+        this.#writer = new ArchiveWriter(this.#client, source, ancestry, options);
+        return this.#writer;
+      },
       memory: this.#archiveMemory,
-      ancestry: ancestryOf(group),
-      everyMs: this.#backupEveryMs,
+      ancestry,
+      everyMs: this.#writerOptions.everyMs,
       platform: this.#platform,
     });
     return this.#archiver;

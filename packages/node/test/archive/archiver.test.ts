@@ -56,6 +56,11 @@ class Harness {
   readonly uploader: { listed: { newest: object | null } | null; hasSecondWriter?: boolean } = {
     listed: null,
   };
+  readonly writer = {
+    minCheckpointIndex: 0,
+    status: { layout: 1 as 1 | 2 | null, waitsFor: null, mayForgetOld: false },
+    prepare: async (_signal: AbortSignal, _mayWait?: boolean) => false,
+  };
   readonly #ports = this.sim.node('n1').ports;
   readonly #times = new Map<number, number>();
 
@@ -97,6 +102,13 @@ class Harness {
       },
     };
     const logger = { ...silentLogger, info: () => {}, warn: (text: string) => this.warnings.push(text) };
+    const checkpoints = Object.assign(this.uploader, {
+      warnings: [],
+      hasChanged: async (_: AbortSignal, segments: string[]) => segments.length > 0,
+      hasLostObjects: async () => this.hasLostPack,
+      isEmptied: async () => false,
+      upload: (upload: Upload) => this.#upload(upload),
+    }) as unknown as ArchiveUploader;
     this.archiver = new Archiver({
       group: {
         status: () => ({
@@ -111,7 +123,7 @@ class Harness {
         readBarrier: async () => {},
       } as unknown as AnyGroup,
       client: { location: 'memory', trouble: null },
-      logUploader: () => logUploader,
+      createWriter: () => Object.assign(this.writer, { checkpoints, log: logUploader }),
       memory,
       ancestry: { current: () => ({ index: this.written, time: 0, leadMs: 0, epochs: [], origin: null }) },
       checkpoints: {
@@ -121,13 +133,6 @@ class Harness {
           this.checkpoint();
         },
       } as unknown as KvCheckpoints,
-      uploader: Object.assign(this.uploader, {
-        warnings: [],
-        hasChanged: async (_: AbortSignal, segments: string[]) => segments.length > 0,
-        hasLostObjects: async () => this.hasLostPack,
-        isEmptied: async () => false,
-        upload: (upload: Upload) => this.#upload(upload),
-      }) as unknown as ArchiveUploader,
       everyMs,
       platform: { ...this.#ports, hasher, logger } as unknown as Platform,
     });
@@ -232,6 +237,45 @@ describe('the archiver of a leader', () => {
     await harness.sim.runFor(2 * EVERY_MS);
     expect([harness.leases, harness.uploaded]).toEqual([0, []]);
     expect(harness.archiver.status).toMatchObject({ ageMs: null, uploads: { done: 0, failed: 0 } });
+  });
+});
+
+describe('the layout of a leader', () => {
+  it('gets a new checkpoint when it changes, although the last backup is recent', async () => {
+    const harness = await afterFirstBackup();
+    const { writer } = harness;
+    writer.prepare = async () => {
+      if (writer.status.layout === 2) return false;
+      [harness.written, writer.minCheckpointIndex, writer.status.layout] = [2, 2, 2];
+      return true;
+    };
+    await harness.sim.runFor(10_000);
+    expect(harness.uploaded).toEqual([1, 2]);
+    expect(harness.archiver.status).toMatchObject({ layout: 2, advice: null });
+    writer.status.mayForgetOld = true;
+    expect(harness.archiver.status.advice).toContain('smalti forget memory --cluster c --old-layout');
+  });
+
+  it('fails the backup while the location cannot be inspected, and no longer', async () => {
+    const harness = await afterFirstBackup();
+    harness.writer.prepare = () => Promise.reject(new Error('access denied'));
+    await harness.sim.runFor(1_500);
+    expect(harness.archiver.status.error).toBe('access denied');
+    harness.writer.prepare = async () => false;
+    await harness.sim.runFor(10_000);
+    expect(harness.archiver.status.error).toBeNull();
+  });
+
+  it('holds uploads while it is undecided, until a clean stop ends the wait', async () => {
+    const harness = new Harness(await ArchiveMemory.open(''));
+    harness.writer.prepare = async (_, mayWait) => {
+      harness.writer.status.layout = mayWait ? null : 1;
+      return false;
+    };
+    await harness.sim.runFor(5_000);
+    expect(harness.checkpoints).toBe(0);
+    await harness.sim.complete(harness.archiver.finish());
+    expect(harness).toMatchObject({ uploaded: [1], warnings: [] });
   });
 });
 

@@ -145,8 +145,13 @@ export class ModelNode {
       group: this.#createFakeGroup(),
       checkpoints: this.#createFakeCheckpoints(),
       client,
-      uploader,
-      logUploader: (source) => new LogUploader(client, source),
+      createWriter: (source) => ({
+        checkpoints: uploader,
+        log: new LogUploader(client, source),
+        minCheckpointIndex: 0,
+        status: { layout: 1, waitsFor: null, mayForgetOld: false },
+        prepare: async () => false,
+      }),
       memory: this.memory,
       ancestry: {
         current: () => ({
