@@ -1,5 +1,6 @@
+export type { ClusterOrigin } from './ancestry/epoch-objects.ts';
 export { ArchiveClient, type ArchivePorts } from './archive/archive-client.ts';
-export { type ArchivedCheckpoint, listCheckpoints } from './archive/layout.ts';
+export { type ArchivedCheckpoint, type LogPoint, listCheckpoints } from './archive/layout.ts';
 export type { NewCheckpoint, Target } from './checkpoint/fill-target.ts';
 export type {
   BackupContent,
@@ -20,15 +21,8 @@ export {
   /** @deprecated Use `chunkArchive`. */
   chunkArchive as partArchive,
 } from './download/chunk-archive.ts';
-export {
-  type ArchivedCluster,
-  ArchivedHistory,
-  type DatedEntries,
-  listClusters,
-  type RestorableRange,
-  type RestorePoint,
-  type RestoreTarget,
-} from './download/restore-points.ts';
+export type { RestorableRange } from './download/history-part.ts';
+export type { RestorePoint } from './download/restore-point.ts';
 export {
   type BackupChunk,
   /** @deprecated Use `BackupChunk`. */
@@ -59,8 +53,16 @@ export {
   /** @deprecated Use `writeBackup`. */
   writeBackup as writeArchive,
 } from './file/write-backup.ts';
-export type { LogPoint } from './history/claims.ts';
-export type { HistoryEvidence } from './history/own-history.ts';
-export { DEFAULT_RETENTION, type Retention } from './history/retention.ts';
-export { ArchiveUploader, type Upload, type UploaderOptions } from './upload/archive-uploader.ts';
-export { type LogSource, LogUploader } from './upload/log-uploader.ts';
+export {
+  type ArchivedCluster,
+  ArchivedHistory,
+  type DatedEntries,
+  listClusters,
+  type RestoreTarget,
+} from './layouts/archived-history.ts';
+export { ArchiveUploader } from './legacy/archive-uploader.ts';
+export { LogUploader } from './legacy/log-uploader.ts';
+export type { Upload, UploaderOptions } from './upload/checkpoint-uploader.ts';
+export type { HistoryEvidence } from './upload/history-keeper.ts';
+export { DEFAULT_RETENTION, type Retention } from './upload/retention.ts';
+export type { LogSource } from './upload/segment-upload.ts';

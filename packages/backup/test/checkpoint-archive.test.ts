@@ -334,7 +334,7 @@ describe('a reader', () => {
 
   it('refuses the layout of a newer release', async () => {
     const harness = new Harness();
-    harness.archive.objects.set(`v2/${header(1).cluster}/a`, Uint8Array.of(1));
+    harness.archive.objects.set(`v3/${header(1).cluster}/a`, Uint8Array.of(1));
     await expect(harness.indices()).rejects.toMatchObject({ code: 'STORAGE_VERSION' });
   });
 

@@ -2,8 +2,8 @@ import { SmaltiError } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import { MemoryArchive } from '@smalti/storage-memory';
 import { describe, expect, it } from 'vitest';
-import { expiredObjects } from '../src/history/retention.ts';
 import { ArchiveClient, ArchiveUploader, listCheckpoints, type Retention } from '../src/index.ts';
+import { expiredObjects } from '../src/upload/retention.ts';
 import { buildCheckpoint, hasher, header, items, toChunkSource } from './support.ts';
 
 const HOUR_MS = 3_600_000;

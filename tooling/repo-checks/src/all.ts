@@ -9,7 +9,7 @@ import {
   checkFileCycles,
   checkZones,
 } from './imports.ts';
-import { checkFolderCycles, checkFolderSizes, checkLayers } from './layout.ts';
+import { checkFolderCycles, checkFolderSizes, checkFrozenFolders, checkLayers } from './layout.ts';
 import { checkManifests } from './manifests.ts';
 import { checkPackageReadmes } from './package-readmes.ts';
 import { checkPortBypasses } from './ports.ts';
@@ -31,6 +31,7 @@ export const checks: Readonly<Record<string, Check>> = {
   'files import each other without cycles': (repository) => checkFileCycles(repository),
   'folders import only the layers below them': checkLayers,
   'folders import each other without cycles': checkFolderCycles,
+  'new code does not import frozen folders': checkFrozenFolders,
   'folders are small enough to survey': checkFolderSizes,
   'time, randomness and timers come through ports': (repository) => checkPortBypasses(repository),
   'manifests are alike': checkManifests,

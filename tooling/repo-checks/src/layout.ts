@@ -54,6 +54,28 @@ export function checkFolderCycles(repository: Repository): Violation[] {
   }));
 }
 
+/** Checks the imports of frozen folders, of types too. The layers keep the lower folders from reaching one through an allowed file. */
+export function checkFrozenFolders({ files }: Repository): Violation[] {
+  return Object.entries(layout.frozen).flatMap(([folder, importers]) =>
+    files
+      .filter(
+        ({ path }) =>
+          path.startsWith(`${posix.dirname(folder)}/`) &&
+          !path.startsWith(`${folder}/`) &&
+          !importers.includes(path),
+      )
+      .flatMap((file) =>
+        relativeImportsOf(file)
+          .filter(({ target }) => target.startsWith(`${folder}/`))
+          .map(({ name, line }) => ({
+            path: file.path,
+            line,
+            message: `'${name}' is frozen, and only ${importers.join(', ')} may import it`,
+          })),
+      ),
+  );
+}
+
 export function checkFolderSizes(repository: Repository): Violation[] {
   const counts = new Map<string, number>();
   for (const { path } of layout.limited.flatMap((folder) => sourcesOf(repository, folder))) {

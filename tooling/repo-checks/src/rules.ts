@@ -150,6 +150,12 @@ export const layout = {
   maxFiles: 25,
   /** The folders that may be larger, because their files are siblings of one kind. */
   ofSiblings: ['packages/server/src/resp/commands'],
+  /** The folders that serve only old data, each with the only files outside it that may import it. */
+  frozen: {
+    'packages/backup/src/legacy': ['index.ts', 'layouts/reader.ts', 'layouts/writer.ts'].map(
+      (file) => `packages/backup/src/${file}`,
+    ),
+  },
 };
 
 /** Folders in which even type-only imports must not form a cycle. Cycles of run-time imports are forbidden everywhere. */

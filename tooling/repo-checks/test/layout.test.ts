@@ -1,5 +1,6 @@
+import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { checkFolderCycles, checkFolderSizes, checkLayers } from '../src/layout.ts';
+import { checkFolderCycles, checkFolderSizes, checkFrozenFolders, checkLayers } from '../src/layout.ts';
 import { format, type Repository } from '../src/repository.ts';
 
 const README = `# @smalti/cli
@@ -64,6 +65,29 @@ it('demands that the table names exactly the folders', () => {
     expect.stringContaining('lacks the folder backup/'),
     expect.stringContaining('names restore/, which does not exist'),
   ]);
+});
+
+it.each([
+  ['layouts/reader.ts', '../legacy/a.ts', null],
+  ['layouts/forget.ts', '../legacy/a.ts', 'is frozen'],
+  ['ancestry/lines.ts', '../legacy/a.ts', 'is frozen'],
+  ['ancestry/lines.ts', '../layouts/reader.ts', 'only the folders below it'],
+  ['ancestry/lines.ts', '../index.ts', 'only the folders below it'],
+])('keeps the frozen folder of backup apart: %s imports %s', (path, target, message) => {
+  const folder = 'packages/backup';
+  const readme = readFileSync(new URL(`../../../${folder}/README.md`, import.meta.url), 'utf8');
+  const folders = ['file', 'layouts', 'ancestry', 'legacy', 'upload', 'download', 'archive', 'checkpoint'];
+  const repository: Repository = {
+    root: { name: 'root' },
+    catalogs: new Map(),
+    packages: [{ folder, manifest: { name: '@smalti/backup' }, readme }],
+    files: [
+      ...folders.map((name) => ({ path: `${folder}/src/${name}/a.ts`, text: '' })),
+      { path: `${folder}/src/${path}`, text: `import type { T } from '${target}';` },
+    ],
+  };
+  const [first = null] = [checkFrozenFolders, checkLayers].flatMap((check) => check(repository)).map(format);
+  expect(first).toEqual(message && expect.stringContaining(message));
 });
 
 it('allows 25 files in a folder', () => {

@@ -28,7 +28,7 @@ const DEFAULT_ATTEMPTS = 8;
 const HANGING_AFTER_MS = 10_000;
 const MIN_BYTES_PER_MS = 100;
 /** The keys of the objects that are read with their exact size, and can take long. */
-const LARGE_OBJECT_KEY = /\/(packs|segments-1)\//;
+const LARGE_OBJECT_KEY = /\/(packs|segments|segments-1)\//;
 const MAX_CONCURRENT_REQUESTS = 8;
 const MAX_LISTED_OBJECTS = 1_000_000;
 
@@ -254,7 +254,7 @@ async function untilAborted<T>(signal: AbortSignal, work: (signal: AbortSignal) 
 }
 
 /** Resolves after `ms`, or as soon as the signal is aborted. */
-function sleep(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
+export function sleep(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const timer = clock.setTimer(ms, () => {
       unsubscribe();

@@ -1,19 +1,32 @@
 /*
  * The keys of an archive. Each object's content determines its key, so two writers never conflict, and a late retry changes nothing.
  *
- *   v1/<cluster>/<generation>/packs/<id>       chunks, one after the other
- *                            /indexes/<id>     the name and length of each chunk of that pack; <id> is the SHA-256 of the index
- *                            /manifests/<log index>-<group time>-<root>-<checksum>
+ *   <generation>/packs/<id>       chunks, one after the other
+ *               /indexes/<id>     the name and length of each chunk of that pack; <id> is the SHA-256 of the index
+ *               /manifests/<log index>-<group time>-<root>-<checksum>-<epoch>-<lead>-<state size>
  *
+ * Layout 2 has these keys under `v2/<cluster>/checkpoints/`. Layout 1 has them under `v1/<cluster>/`, and they end with the checksum.
  * A generation is named by a 10-digit number and a random suffix. Its manifests refer only to its own packs.
  */
 import { type ArchiveObject, type ChunkName, type ClusterId, SmaltiError } from '@smalti/core';
 import type { ArchiveClient } from './archive-client.ts';
 
-const VERSION = 'v1';
-const KEY_PATTERN = /^v1\/([0-9a-f]{32})\/(\d{10}-[0-9a-f]{8})\/(packs|indexes|manifests)\/([0-9a-f-]+)$/;
-const MANIFEST_NAME_PATTERN = /^(\d{16})-(\d{1,15})-([0-9a-f]{64})-([0-9a-f]{16})$/;
+const KEY_PATTERN =
+  /^(?:v1\/([0-9a-f]{32})|v2\/([0-9a-f]{32})\/checkpoints)\/(\d{10}-[0-9a-f]{8})\/(packs|indexes|manifests)\/(.+)$/;
+const MANIFEST_NAME_PATTERNS = {
+  1: /^(\d{16})-(\d{1,15})-([0-9a-f]{64})-([0-9a-f]{16})$/,
+  2: /^(\d{16})-(\d{1,15})-([0-9a-f]{64})-([0-9a-f]{16})-([0-9a-f]{16})-(\d{1,15})-(\d{1,15})$/,
+};
 const PACK_ID_PATTERN = /^[0-9a-f]{64}$/;
+
+/** Layout 2 records the ancestry of each object. Releases 0.3.0 to 0.6.0 know only layout 1. */
+export type Layout = 1 | 2;
+
+/** A position in a log, and its group time. */
+export interface LogPoint {
+  readonly index: number;
+  readonly time: number;
+}
 
 /** A checkpoint in an archive, as the key of its manifest describes it. */
 export interface ArchivedCheckpoint {
@@ -34,7 +47,9 @@ export interface ArchivedCheckpoint {
   readonly stateBytes?: number;
 }
 
-export type GenerationName = Pick<ArchivedCheckpoint, 'cluster' | 'generation'>;
+export interface GenerationName extends Pick<ArchivedCheckpoint, 'cluster' | 'generation'> {
+  readonly layout: Layout;
+}
 
 /** The objects of one generation. */
 export interface Generation extends GenerationName {
@@ -47,28 +62,47 @@ export interface Generation extends GenerationName {
   readonly storedAt: Map<string, number>;
   /** The ids of the packs that are in cold storage, or whose index is. */
   readonly cold: Set<string>;
+  /** True if the key of a manifest cannot be parsed. That manifest may need any of the packs. */
+  hasUnknownManifest?: boolean;
   /** The size of all objects. */
   bytes: number;
 }
 
-export function packKey({ cluster, generation }: GenerationName, id: string): string {
-  return `${VERSION}/${cluster}/${generation}/packs/${id}`;
+export function layoutOf({ epoch }: ArchivedCheckpoint): Layout {
+  return epoch === undefined ? 1 : 2;
 }
 
-export function indexKey({ cluster, generation }: GenerationName, id: string): string {
-  return `${VERSION}/${cluster}/${generation}/indexes/${id}`;
+export function packKey({ layout, cluster, generation }: GenerationName, id: string): string {
+  return `${checkpointFolder(layout, cluster)}${generation}/packs/${id}`;
 }
 
-export function manifestKey({
-  cluster,
-  generation,
-  index,
-  time,
-  root,
-  checksum,
-}: ArchivedCheckpoint): string {
-  const name = [String(index).padStart(16, '0'), time, root, checksum].join('-');
-  return `${VERSION}/${cluster}/${generation}/manifests/${name}`;
+export function indexKey({ layout, cluster, generation }: GenerationName, id: string): string {
+  return `${checkpointFolder(layout, cluster)}${generation}/indexes/${id}`;
+}
+
+export function manifestKey(checkpoint: ArchivedCheckpoint): string {
+  const { cluster, generation, index, time, root, checksum, epoch, leadMs, stateBytes } = checkpoint;
+  const words = [
+    padIndex(index),
+    time,
+    root,
+    checksum,
+    ...(epoch === undefined ? [] : [epoch, leadMs, stateBytes]),
+  ];
+  return `${checkpointFolder(layoutOf(checkpoint), cluster)}${generation}/manifests/${words.join('-')}`;
+}
+
+/** Returns only the name, which can be kept without the generation's listing. */
+export function nameOf({ layout, cluster, generation }: GenerationName): GenerationName {
+  return { layout, cluster, generation };
+}
+
+export function padIndex(index: number): string {
+  return String(index).padStart(16, '0');
+}
+
+export function byIndex(a: { readonly index: number }, b: { readonly index: number }): number {
+  return a.index - b.index;
 }
 
 export function totalBytes(objects: readonly { readonly bytes: number }[]): number {
@@ -81,27 +115,29 @@ export function warmCheckpoints(generations: readonly Generation[]): ArchivedChe
 }
 
 /** Returns the sequence number of a generation. Two uploaders can start generations with the same number. */
-export function generationNumber({ generation }: GenerationName): number {
+export function generationNumber({ generation }: Pick<GenerationName, 'generation'>): number {
   return Number.parseInt(generation, 10);
 }
 
 /** Returns an empty generation that sorts after `highest`. @param suffix 8 random hex digits. */
 export function nextGeneration(
+  layout: Layout,
   cluster: ClusterId,
   highest: Generation | undefined,
   suffix: string,
 ): Generation {
   const number = (highest === undefined ? 0 : generationNumber(highest)) + 1;
-  return emptyGeneration({ cluster, generation: `${String(number).padStart(10, '0')}-${suffix}` });
+  return emptyGeneration({ layout, cluster, generation: `${String(number).padStart(10, '0')}-${suffix}` });
 }
 
 /** Lists the generations of a cluster, in ascending order. */
 export async function listGenerations(
   client: ArchiveClient,
+  layout: Layout,
   cluster: ClusterId,
   signal: AbortSignal,
 ): Promise<readonly Generation[]> {
-  return groupByGeneration(await client.list(`${VERSION}/${cluster}/`, signal));
+  return groupByGeneration(await client.list(checkpointFolder(layout, cluster), signal));
 }
 
 /**
@@ -114,35 +150,40 @@ export async function listCheckpoints(
   signal: AbortSignal,
 ): Promise<readonly ArchivedCheckpoint[]> {
   const objects = await client.list('v', signal);
-  const newer = objects.find(({ key }) => /^v(?!1\/)\d+\/[0-9a-f]{32}\//.test(key));
+  const newer = objects.find(({ key }) => /^v(?![12]\/)\d+\/[0-9a-f]{32}\//.test(key));
   if (newer !== undefined) {
     const message = `${client.location} has the unsupported layout ${newer.key.split('/')[0]}: use the release that wrote it, or a newer one`;
     throw new SmaltiError('STORAGE_VERSION', message);
   }
   return groupByGeneration(objects)
     .flatMap(({ checkpoints }) => checkpoints)
-    .sort((a, b) => a.index - b.index);
+    .sort(byIndex);
 }
 
 /** Groups a listing by generation. Keys that are not part of the layout are ignored, so they are never deleted. */
-function groupByGeneration(objects: readonly ArchiveObject[]): Generation[] {
+export function groupByGeneration(objects: readonly ArchiveObject[]): Generation[] {
   const generations = new Map<string, Generation>();
   for (const { key, bytes, storedAt, isCold } of objects.toSorted((a, b) => (a.key < b.key ? -1 : 1))) {
-    const [, cluster = '', generation = '', kind, name = ''] = KEY_PATTERN.exec(key) ?? [];
-    const match = (kind === 'manifests' ? MANIFEST_NAME_PATTERN : PACK_ID_PATTERN).exec(name);
-    if (match === null) continue;
-    const place = { cluster: cluster as ClusterId, generation };
-    const found = generations.get(cluster + generation) ?? emptyGeneration(place);
-    generations.set(cluster + generation, found);
+    const [, inLayout1, inLayout2, generation, kind, name = ''] = KEY_PATTERN.exec(key) ?? [];
+    if (generation === undefined) continue;
+    const layout = inLayout2 === undefined ? 1 : 2;
+    const match = (kind === 'manifests' ? MANIFEST_NAME_PATTERNS[layout] : PACK_ID_PATTERN).exec(name);
+    if (match === null && (layout === 1 || kind !== 'manifests')) continue;
+    const place = { cluster: (inLayout1 ?? inLayout2) as ClusterId, generation };
+    const folder = checkpointFolder(layout, place.cluster) + generation;
+    const found = generations.get(folder) ?? emptyGeneration({ ...place, layout });
+    generations.set(folder, found);
     found.bytes += bytes;
-    if (kind === 'manifests') {
-      const [, index, time, root, checksum = ''] = match;
+    if (match === null) found.hasUnknownManifest = true;
+    else if (kind === 'manifests') {
+      const [, index, time, root, checksum = '', epoch, leadMs, stateBytes] = match;
       found.checkpoints.push({
         ...place,
         index: Number(index),
         time: Number(time),
         root: root as ChunkName,
         checksum,
+        ...(epoch !== undefined && { epoch, leadMs: Number(leadMs), stateBytes: Number(stateBytes) }),
       });
       if (storedAt !== undefined) found.storedAt.set(key, storedAt);
     } else {
@@ -151,6 +192,10 @@ function groupByGeneration(objects: readonly ArchiveObject[]): Generation[] {
     }
   }
   return [...generations.values()];
+}
+
+function checkpointFolder(layout: Layout, cluster: ClusterId): string {
+  return layout === 1 ? `v1/${cluster}/` : `v2/${cluster}/checkpoints/`;
 }
 
 function emptyGeneration(name: GenerationName): Generation {

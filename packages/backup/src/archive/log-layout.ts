@@ -1,20 +1,19 @@
 /*
- * The keys of the archived log. They lie outside `v1/`, where release 0.3.0 ignores them.
+ * The keys of the archived log, under `v2/<cluster>/segments/` in layout 2 and under `log/<cluster>/segments-1/` in layout 1.
  *
- *   log/<cluster>/segments-1/<first>-<last>-<first time>-<last time>-<lead>-<parent>-<id>-<checksum>[-c<index>_<root>][-skip]
- *                /histories-1/<index>-<hash>
+ *   <first>-<last>-<first time>-<last time>-<lead>-<parent>-<id>-<checksum>[-c<index>_<root>][-skip][-start]
  */
-import type { ChunkName, ClusterId } from '@smalti/core';
+import type { ArchiveObject, ChunkName, ClusterId } from '@smalti/core';
 import type { ArchiveClient } from './archive-client.ts';
-import type { ArchivedCheckpoint } from './layout.ts';
+import { type Layout, type LogPoint, padIndex } from './layout.ts';
 
+const KEY_PATTERN = /^(?:log\/([0-9a-f]{32})\/segments-1|v2\/([0-9a-f]{32})\/segments)\/(.+)$/;
 const SEGMENT_NAME_PATTERN =
-  /^(\d{16})-(\d{16})-(\d{1,16})-(\d{1,16})-(\d{1,16})-([0-9a-f]{16})-([0-9a-f]{16})-([0-9a-f]{8})(?:-c(\d{1,16})_([0-9a-f]{16}))?(-skip)?$/;
-const CLUSTER_FOLDER_PATTERN = /^log\/([0-9a-f]{32})\//;
-const RECORD_NAME_PATTERN = /^\d{16}-[0-9a-f]{16}$/;
+  /^(\d{16})-(\d{16})-(\d{1,16})-(\d{1,16})-(\d{1,16})-([0-9a-f]{16})-([0-9a-f]{16})-([0-9a-f]{8})(?:-c(\d{1,16})_([0-9a-f]{16}))?(-skip)?(-start)?$/;
 
 /** Consecutive committed entries in an archive, as the key of their object describes them. */
 export interface Segment {
+  readonly layout: Layout;
   readonly cluster: ClusterId;
   /** The indexes of the first and the last entry. */
   readonly first: number;
@@ -24,7 +23,7 @@ export interface Segment {
   readonly lastTime: number;
   /** How far group time was ahead of calendar time, in milliseconds. */
   readonly leadMs: number;
-  /** The id of the previous segment, or the short name of the checkpoint at `first - 1`. */
+  /** In layout 2, the id of the entries' epoch. In layout 1, the id of the previous segment, or the short name of the checkpoint at `first - 1`. */
   readonly parent: string;
   /** A hash of `parent` and the entries. */
   readonly id: string;
@@ -34,13 +33,12 @@ export interface Segment {
   readonly agreed: { readonly index: number; readonly name: string } | null;
   /** True if the segment contains a skip entry. */
   readonly hasSkip: boolean;
+  /** True if the log of layout 2 begins here, or resumes after a gap. Any other segment has had a predecessor. */
+  readonly isStart: boolean;
   /** The size of the object. */
   readonly bytes: number;
   readonly isCold: boolean;
 }
-
-/** Consecutive segments, each the parent of the next. A path is never empty. */
-export type SegmentPath = readonly Segment[];
 
 /** Returns the 16 hex digits that stand for a checkpoint in keys and records. */
 export function shortName({ root }: { readonly root: ChunkName }): string {
@@ -52,102 +50,68 @@ export function segmentKey(segment: Segment): string {
   const words = [padIndex(first), padIndex(last), firstTime, lastTime, leadMs, parent, id, checksum];
   if (agreed !== null) words.push(`c${agreed.index}_${agreed.name}`);
   if (segment.hasSkip) words.push('skip');
-  return segmentFolder(cluster) + words.join('-');
-}
-
-export function recordKey(cluster: ClusterId, index: number, hash: string): string {
-  return `${recordFolder(cluster)}${padIndex(index)}-${hash}`;
+  if (segment.isStart) words.push('start');
+  return segmentFolder(segment.layout, cluster) + words.join('-');
 }
 
 /**
  * Lists the segments of a cluster, in ascending order of their first index.
- * @param firsts limits the listing to the segments that begin between these two indexes, and those whose keys have the same prefix.
+ * @param firsts limits the listing to the segments that begin between these two indexes, and some of their neighbours.
  */
 export async function listSegments(
   client: ArchiveClient,
+  layout: Layout,
   cluster: ClusterId,
   signal: AbortSignal,
   firsts?: readonly [number, number],
 ): Promise<readonly Segment[]> {
-  const folder = segmentFolder(cluster);
-  const [low = '', high = ''] = firsts?.map(padIndex) ?? [];
-  let digits = 0;
-  while (digits < low.length && low[digits] === high[digits]) digits++;
+  const listings: (readonly ArchiveObject[])[] = [];
+  for (const prefix of firsts === undefined ? [''] : coveringPrefixes(...firsts))
+    listings.push(await client.list(segmentFolder(layout, cluster) + prefix, signal));
+  return parseSegments(listings.flat());
+}
+
+/** Returns the segments in a listing, in ascending order of their first index. */
+export function parseSegments(objects: readonly ArchiveObject[]): Segment[] {
   const segments: Segment[] = [];
-  for (const { key, bytes, isCold = false } of await client.list(folder + low.slice(0, digits), signal)) {
-    const match = SEGMENT_NAME_PATTERN.exec(key.slice(folder.length));
+  for (const { key, bytes, isCold = false } of objects) {
+    const [, inLayout1, inLayout2, words = ''] = KEY_PATTERN.exec(key) ?? [];
+    const match = SEGMENT_NAME_PATTERN.exec(words);
     if (match === null) continue;
     const [first = 0, last = 0, firstTime = 0, lastTime = 0, leadMs = 0] = match.slice(1, 6).map(Number);
-    const [parent = '', id = '', checksum = '', index, name = '', skip] = match.slice(6);
+    const [parent = '', id = '', checksum = '', index, name = '', skip, start] = match.slice(6);
     const agreed = index === undefined ? null : { index: Number(index), name };
+    const cluster = (inLayout1 ?? inLayout2) as ClusterId;
+    const flags = { hasSkip: skip !== undefined, isStart: start !== undefined, isCold };
     const place = { cluster, first, last, firstTime, lastTime, leadMs, parent, id, checksum };
-    if (first <= last) segments.push({ ...place, agreed, hasSkip: skip !== undefined, bytes, isCold });
+    if (first <= last)
+      segments.push({ ...place, ...flags, layout: inLayout2 === undefined ? 1 : 2, agreed, bytes });
   }
   return segments.sort((a, b) => a.first - b.first);
 }
 
-/** Lists the clusters that have objects under `log/`. */
-export async function listLoggedClusters(client: ArchiveClient, signal: AbortSignal): Promise<ClusterId[]> {
-  const objects = await client.list('log/', signal);
-  return [
-    ...new Set(objects.flatMap(({ key }) => CLUSTER_FOLDER_PATTERN.exec(key)?.[1] ?? [])),
-  ] as ClusterId[];
+/** Returns the index and the calendar time of a segment's last entry. */
+export function endOf({ last, lastTime, leadMs }: Segment): LogPoint {
+  return { index: last, time: lastTime - leadMs };
 }
 
-/** Lists the keys of a cluster's history records, in ascending order. */
-export async function listRecordKeys(
-  client: ArchiveClient,
-  cluster: ClusterId,
-  signal: AbortSignal,
-): Promise<readonly string[]> {
-  const folder = recordFolder(cluster);
-  const keys = (await client.list(folder, signal)).map(({ key }) => key);
-  return keys.filter((key) => RECORD_NAME_PATTERN.test(key.slice(folder.length))).sort();
+function segmentFolder(layout: Layout, cluster: ClusterId): string {
+  return layout === 1 ? `log/${cluster}/segments-1/` : `v2/${cluster}/segments/`;
 }
 
-/** Returns the longest path to each segment without children, in descending order of the last index. */
-export function buildPaths(segments: readonly Segment[]): readonly SegmentPath[] {
-  const byEnd = new Map(segments.map((each) => [`${each.last} ${each.id}`, each]));
-  const parentOf = ({ first, parent }: Segment) => byEnd.get(`${first - 1} ${parent}`);
-  const parents = new Set(segments.map(parentOf));
-  const leaves = [...byEnd.values()].filter((each) => !parents.has(each)).sort((a, b) => b.last - a.last);
-  return leaves.map((leaf) => {
-    const path: Segment[] = [];
-    for (let next: Segment | undefined = leaf; next !== undefined; next = parentOf(next)) path.push(next);
-    return path.reverse();
-  });
-}
-
-export function endsOf(path: SegmentPath): { readonly head: Segment; readonly tip: Segment } {
-  return { head: path[0] as Segment, tip: path.at(-1) as Segment };
-}
-
-/** Returns the short names of the checkpoints that a path shows, whether or not the archive has them. */
-export function checkpointNamesOn(path: SegmentPath): string[] {
-  return [endsOf(path).head.parent, ...path.flatMap(({ agreed }) => agreed?.name ?? [])];
-}
-
-/** Returns the checkpoints from which a restore can follow the path to its end. */
-export function checkpointsOn(
-  path: SegmentPath,
-  checkpoints: readonly ArchivedCheckpoint[],
-): ArchivedCheckpoint[] {
-  const { head } = endsOf(path);
-  const named = new Set(path.map(({ agreed }) => agreed && `${agreed.index} ${agreed.name}`));
-  named.add(`${head.first - 1} ${head.parent}`);
-  return checkpoints.filter(
-    (each) => each.index >= head.first - 1 && named.has(`${each.index} ${shortName(each)}`),
-  );
-}
-
-function segmentFolder(cluster: ClusterId): string {
-  return `log/${cluster}/segments-1/`;
-}
-
-function recordFolder(cluster: ClusterId): string {
-  return `log/${cluster}/histories-1/`;
-}
-
-function padIndex(index: number): string {
-  return String(index).padStart(16, '0');
+/**
+ * Returns a few prefixes that cover the padded indexes from `low` to `high`. They reach below `low` by no more than the length of that
+ * range. The common prefix of 9,999 and 10,000 would cover the whole log.
+ */
+function coveringPrefixes(low: number, high: number): string[] {
+  const prefixes: string[] = [];
+  const lowest = low - (high - low + 1);
+  for (let next = low, digits = 1; next <= high; ) {
+    const startOf = (width: number): number => next - (next % 10 ** width);
+    const floor = prefixes.length === 0 ? lowest : next;
+    while (startOf(digits) + 10 ** digits <= high && startOf(digits + 1) >= floor) digits++;
+    prefixes.push(padIndex(next).slice(0, -digits));
+    next = startOf(digits) + 10 ** digits;
+  }
+  return prefixes;
 }

@@ -2,7 +2,7 @@ import type { ArchivedChunks, ChunkName, ChunkRead } from '@smalti/core';
 import { isNameOf } from '@smalti/core/checkpoint';
 import { type ArchiveClient, forEachConcurrently } from './archive-client.ts';
 import { type ChunkLocation, ChunkTable } from './chunk-table.ts';
-import { type Generation, type GenerationName, indexKey, packKey } from './layout.ts';
+import { type Generation, type GenerationName, indexKey, nameOf, packKey } from './layout.ts';
 import { decodeIndex, type IndexEntry, MAX_OBJECT_BYTES } from './objects.ts';
 
 /** Chunks that are at most this far apart are fetched with one request, because a request costs more than the bytes between them. */
@@ -61,7 +61,7 @@ export class PackSet implements ArchivedChunks {
     signal: AbortSignal,
     progress = (): void => {},
   ): Promise<void> {
-    const name = { cluster: generation.cluster, generation: generation.generation };
+    const name = nameOf(generation);
     await forEachConcurrently(ids, async (id) => {
       const bytes = generation.packs.get(id);
       if (bytes === undefined) return;

@@ -1,6 +1,5 @@
 /* A segment's object is one byte for its codec, followed by the frames of its entries: 0 for plain frames, and 1 for frames in gzip. */
 import {
-  type ClusterId,
   type CompressorCallback,
   DecodeError,
   type Entry,
@@ -23,6 +22,9 @@ const MAX_FRAMES_BYTES = FRAME_HEADER_BYTES + MAX_PAYLOAD_BYTES;
 /** Every supported runtime reads gzip. Node.js 22.13 could not restore segments in zstd. */
 const [PLAIN, GZIP] = [0, 1];
 
+/** The parts of a segment's key that its entries do not determine. */
+export type SegmentPlace = Pick<Segment, 'layout' | 'cluster' | 'parent' | 'leadMs' | 'isStart'>;
+
 /** Returns true if a segment must end with this entry, so that the keys show where checkpoints lie. */
 export function endsSegment(entry: Entry): boolean {
   return entry.kind === EntryKind.marker || agreedCheckpointOf(entry) !== null;
@@ -35,7 +37,7 @@ export function computeSegmentId(parent: string, frames: Uint8Array, hasher: Has
 /** Encodes one or more consecutive entries. */
 export async function encodeSegment(
   entries: readonly Entry[],
-  place: { readonly cluster: ClusterId; readonly parent: string; readonly leadMs: number },
+  place: SegmentPlace,
   { hasher, compressor }: ArchivePorts,
 ): Promise<{ readonly segment: Segment; readonly object: Uint8Array }> {
   const [first, last] = [entries[0] as Entry, entries.at(-1) as Entry];

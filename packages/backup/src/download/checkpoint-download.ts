@@ -1,7 +1,13 @@
 import { type ChunkName, SmaltiError } from '@smalti/core';
 import { type CheckpointRoot, ChunkPlan, DamagedChunk } from '@smalti/core/checkpoint';
 import { type ArchiveClient, forEachConcurrently } from '../archive/archive-client.ts';
-import { type ArchivedCheckpoint, type Generation, listGenerations, packKey } from '../archive/layout.ts';
+import {
+  type ArchivedCheckpoint,
+  type Generation,
+  layoutOf,
+  listGenerations,
+  packKey,
+} from '../archive/layout.ts';
 import { readManifestObject } from '../archive/objects.ts';
 import { PackSet } from '../archive/pack-set.ts';
 import { fillTarget, type Target } from '../checkpoint/fill-target.ts';
@@ -68,7 +74,12 @@ export class CheckpointDownload {
 
   async #open(): Promise<void> {
     const { cluster, generation, index, time } = this.#checkpoint;
-    const generations = await listGenerations(this.#client, cluster, this.#signal);
+    const generations = await listGenerations(
+      this.#client,
+      layoutOf(this.#checkpoint),
+      cluster,
+      this.#signal,
+    );
     const listed = generations.find((each) => each.generation === generation);
     const object = await readManifestObject(this.#client, this.#checkpoint, this.#signal);
     if (listed === undefined || object === null)

@@ -1,6 +1,6 @@
 import type { ChunkArchive } from '@smalti/core';
 import type { ArchiveClient } from '../archive/archive-client.ts';
-import { listGenerations } from '../archive/layout.ts';
+import { type Generation, listGenerations } from '../archive/layout.ts';
 import { readManifestObject } from '../archive/objects.ts';
 import { PackSet } from '../archive/pack-set.ts';
 
@@ -8,12 +8,15 @@ import { PackSet } from '../archive/pack-set.ts';
 export function chunkArchive(client: ArchiveClient): ChunkArchive {
   return {
     async open(cluster, root, signal, progress) {
-      const generations = await listGenerations(client, cluster, signal);
+      const hasRoot = ({ checkpoints }: Generation): boolean =>
+        checkpoints.some((each) => each.root === root);
+      const current = await listGenerations(client, 2, cluster, signal);
       progress();
+      const old = current.some(hasRoot) ? [] : await listGenerations(client, 1, cluster, signal);
+      progress();
+      const generations = [...old, ...current];
       const packs = new PackSet(client);
-      const holder = generations.findLast(({ checkpoints }) =>
-        checkpoints.some((each) => each.root === root),
-      );
+      const holder = generations.findLast(hasRoot);
       const checkpoint = holder?.checkpoints.find((each) => each.root === root);
       const object = checkpoint === undefined ? null : await readManifestObject(client, checkpoint, signal);
       if (holder !== undefined && object?.packs.every((id) => holder.packs.has(id))) {

@@ -1,20 +1,319 @@
-import { type ClusterId, SmaltiError } from '@smalti/core';
-import type { ArchiveClient } from '../archive/archive-client.ts';
-import type { RestorableRange } from '../download/restore-points.ts';
+/* Deletes what retention never touches: another history of a cluster, and the objects of layout 1 after the switch. */
+import { type ClusterId, SmaltiError, toHex } from '@smalti/core';
+import type { EpochHistory } from '../ancestry/epoch-history.ts';
+import {
+  clusterFolder,
+  epochKey,
+  listEpochs,
+  PLACEHOLDER_BODY,
+  probeKey,
+} from '../ancestry/epoch-objects.ts';
+import { type Placed, startOf } from '../ancestry/lines.ts';
+import { type ArchiveClient, forEachConcurrently, sleep } from '../archive/archive-client.ts';
+import {
+  type ArchivedCheckpoint,
+  type Generation,
+  indexKey,
+  type LogPoint,
+  manifestKey,
+  packKey,
+} from '../archive/layout.ts';
+import { type Segment, segmentKey } from '../archive/log-layout.ts';
+import { CheckpointDownload } from '../download/checkpoint-download.ts';
+import {
+  endOfParts,
+  type HistoryPart,
+  mergeSpans,
+  type RestorableRange,
+  restorableSpans,
+} from '../download/history-part.ts';
+import { listOldObjects, MIN_ACTIVE_MS } from './location.ts';
+import { type ClusterSurvey, type OldHistory, precedesEnd, surveyCluster } from './reader.ts';
 
+/** A leader checks for probes once a minute, so it has two chances to answer within this time. */
+const PROBE_WAIT_MS = 150_000;
+const PROBE_POLL_MS = 10_000;
+
+type ForgetTarget = { readonly history: string } | 'old-layout';
+
+/** The objects that `run` deletes. */
 export interface ForgetPlan {
   readonly keys: readonly string[];
   readonly bytes: number;
+  /** The size of the target's objects that stay, because another history may need them. */
   readonly sharedBytes: number;
+  /** The ranges that the target can restore now. */
   readonly ranges: readonly RestorableRange[];
+  /**
+   * Deletes those of `keys` that still belong to the target alone. For a history in layout 2, it first waits 150 seconds for a writer.
+   * @throws SmaltiError `BAD_OPTION` if the history is still written; `ARCHIVE_FAILED`.
+   */
   run(signal: AbortSignal): Promise<void>;
 }
 
+/** The objects of a target in one listing. */
+interface Selection {
+  readonly parts: readonly HistoryPart[];
+  /** The keys to delete. Each step ends before the next begins, in an order that lets a second run finish an interrupted one. */
+  readonly steps: readonly (readonly string[])[];
+  /** The target, if it is a history in layout 2. */
+  readonly current?: EpochHistory;
+  /** For a history in layout 1, whose writer answers no probe: the time of its last upload. */
+  readonly writtenAt?: number;
+}
+
+/** @throws SmaltiError `BAD_OPTION` if the archive lacks the target or still needs all its objects; `ARCHIVE_FAILED`. */
 export async function planForget(
-  _client: ArchiveClient,
-  _cluster: ClusterId,
-  _target: { readonly history: string } | 'old-layout',
-  _signal: AbortSignal,
+  client: ArchiveClient,
+  cluster: ClusterId,
+  target: ForgetTarget,
+  signal: AbortSignal,
 ): Promise<ForgetPlan> {
-  throw new SmaltiError('BAD_OPTION', 'the archive has nothing to forget');
+  const planned = await select(client, cluster, target, signal);
+  const keys = new Set(planned.steps.flat());
+  if (keys.size === 0)
+    throw refusal(
+      client,
+      `nothing can be deleted, because other histories may need every object of ${describe(target)}`,
+    );
+  const listed = [
+    ...(await listOldObjects(client, cluster, signal)),
+    ...(await client.list(clusterFolder(cluster), signal)),
+  ];
+  const sizeOf = (some: ReadonlySet<string>): number =>
+    listed.reduce((sum, { key, bytes }) => sum + (some.has(key) ? bytes : 0), 0);
+  const deleteSelected = async ({ steps }: Selection, stop: AbortSignal): Promise<void> => {
+    for (const step of steps)
+      await forEachConcurrently(
+        step.filter((key) => keys.has(key)),
+        (key) => client.delete(key, stop),
+      );
+  };
+  return {
+    keys: [...keys],
+    bytes: sizeOf(keys),
+    sharedBytes: sizeOf(new Set(planned.parts.flatMap(keysOf).filter((key) => !keys.has(key)))),
+    ranges: mergeSpans(planned.parts.flatMap((part) => restorableSpans(part, part.checkpoints, 'warm'))),
+    async run(stop) {
+      const { current } = planned;
+      if (current !== undefined)
+        return await whenUnwritten(client, cluster, current, stop, (history) =>
+          deleteSelected(selectCurrent(cluster, history), stop),
+        );
+      const selection = await select(client, cluster, target, stop);
+      const { writtenAt = -Infinity } = selection;
+      if (client.ports.clock.wallNow() - writtenAt < MIN_ACTIVE_MS)
+        throw refusal(
+          client,
+          `${describe(target)} may still be written: its last upload was at ${new Date(writtenAt).toISOString()}; stop its cluster, and run the command 25 hours later`,
+        );
+      await deleteSelected(selection, stop);
+    },
+  };
+}
+
+/** Asks the running leaders for their positions. Unless one of them writes the history, this calls `work` with a new listing of it. */
+async function whenUnwritten(
+  client: ArchiveClient,
+  cluster: ClusterId,
+  { name, line }: EpochHistory,
+  signal: AbortSignal,
+  work: (history: EpochHistory) => Promise<void>,
+): Promise<void> {
+  const { clock, random } = client.ports;
+  const probe = probeKey(cluster, toHex(random.bytes(8)));
+  const written = () =>
+    refusal(
+      client,
+      `history ${name} is still written; stop its cluster, or give that another --archive location`,
+    );
+  const hasAnswered = ({ answers }: Pick<ClusterSurvey, 'answers'>): boolean =>
+    answers.some(
+      (each) => each.key.startsWith(probe) && (each.epoch === line.tip.epoch || line.contains(each)),
+    );
+  let isDone = false;
+  await client.put(probe, PLACEHOLDER_BODY, signal);
+  try {
+    for (let waitedMs = 0; waitedMs < PROBE_WAIT_MS; waitedMs += PROBE_POLL_MS) {
+      await sleep(clock, PROBE_POLL_MS, signal);
+      if (hasAnswered(await listEpochs(client, cluster, signal))) throw written();
+    }
+    const survey = await surveyCluster(client, cluster, signal);
+    if (!survey.probes.includes(probe))
+      throw refusal(client, `${probe} was deleted while it waited for an answer; run the command again`);
+    const unchanged = survey.current.find(
+      ({ line: { tip } }) => tip.epoch === line.tip.epoch && tip.index <= line.tip.index,
+    );
+    if (unchanged === undefined || hasAnswered(survey)) throw written();
+    await work(unchanged);
+    isDone = true;
+  } finally {
+    // A finished run also removes the probes of interrupted ones. Their answers would keep the history in the listing.
+    const { probes, answers } = await listEpochs(client, cluster, signal);
+    for (const key of [...probes, ...answers.map((each) => each.key)])
+      if (isDone || key.startsWith(probe)) await client.delete(key, signal);
+  }
+}
+
+async function select(
+  client: ArchiveClient,
+  cluster: ClusterId,
+  target: ForgetTarget,
+  signal: AbortSignal,
+): Promise<Selection> {
+  const survey = await surveyCluster(client, cluster, signal);
+  if (target === 'old-layout') return await selectOldLayout(client, survey, signal);
+  // An earlier epoch's name is not accepted. Once its history is deleted, it would select the one that has branched from it.
+  const current = survey.current.find(({ name }) => name === target.history);
+  if (current !== undefined) return selectCurrent(cluster, current, survey.answers);
+  const separate = survey.old.filter(({ history }) =>
+    survey.histories.some((each) => (each.current === undefined ? each.old : each.late) === history),
+  );
+  const old = separate.find(({ history }) => history.isNamed(target.history));
+  if (old !== undefined) return selectOldHistory(survey, old);
+  const names = [...survey.current, ...separate.map(({ history }) => history)].map(({ name }) => name);
+  throw refusal(
+    client,
+    `${target.history} is not the present name of a history of cluster ${cluster}; the archive has ${names.join(', ') || 'none'}`,
+  );
+}
+
+function selectCurrent(
+  cluster: ClusterId,
+  current: EpochHistory,
+  answers: ClusterSurvey['answers'] = [],
+): Selection {
+  const { line, others, generations, checkpoints, segments, bridges, ends } = current;
+  const isExclusive = (object: Placed): boolean => line.hasExclusively(object, others);
+  const steps = [
+    segments.filter(isExclusive).map(segmentKey),
+    ...checkpointSteps(generations, checkpoints.filter(isExclusive), others.length > 0),
+    [...bridges, ...ends, ...answers].filter(isExclusive).map(({ key }) => key),
+    // The last epoch names the history, so it goes last.
+    ...line.epochs.filter((each) => isExclusive(startOf(each))).map((each) => [epochKey(cluster, each)]),
+  ];
+  return { parts: [current], steps, current };
+}
+
+/** If histories of layout 2 descend from the target, their past stays. */
+function selectOldHistory({ old }: ClusterSurvey, { history, heirs }: OldHistory): Selection {
+  const others = old.map((each) => each.history).filter((each) => each !== history);
+  const shared = new Set(
+    others.flatMap((each) => [...each.checkpoints, ...each.segments, ...each.recordKeys]),
+  );
+  const isInherited = (point: LogPoint): boolean =>
+    heirs.some((each) => each.ends.length === 0 || precedesEnd(point, each));
+  const checkpoints = history.checkpoints.filter((each) => !shared.has(each) && !isInherited(each));
+  const uploadTimes = new Map(history.generations.flatMap(({ storedAt }) => [...storedAt]));
+  const segments = history.segments.filter((each) => !shared.has(each) && !isInherited(lastEntryOf(each)));
+  return {
+    parts: [history],
+    steps: [
+      // From the end, so that the rest stays one path.
+      segments.map(segmentKey).reverse(),
+      ...checkpointSteps(history.generations, checkpoints, others.length + heirs.length > 0),
+      heirs.length > 0 ? [] : history.recordKeys.filter((key) => !shared.has(key)),
+    ],
+    writtenAt: history.checkpoints.reduce(
+      (last, each) => Math.max(last, uploadTimes.get(manifestKey(each)) ?? 0),
+      endOfParts([history]).time,
+    ),
+  };
+}
+
+async function selectOldLayout(
+  client: ArchiveClient,
+  survey: ClusterSurvey,
+  signal: AbortSignal,
+): Promise<Selection> {
+  const { generations, segments, recordKeys } = survey.oldListing;
+  if (generations.length + segments.length + recordKeys.length === 0)
+    throw refusal(client, 'the cluster has no objects in layout 1');
+  const independent: EpochHistory[] = [];
+  for (const each of survey.current)
+    if (each.ends.length > 0 && (await hasWholeCheckpoint(client, each, signal))) independent.push(each);
+  if (independent.length === 0)
+    throw refusal(
+      client,
+      'layout 1 is still needed, because layout 2 has no verified and whole checkpoint that replaces it; wait for the next backup',
+    );
+  const replaced = survey.old.filter(
+    ({ hasEnded, heirs }) => hasEnded && heirs.every((each) => independent.includes(each)),
+  );
+  const spared = survey.old.filter((each) => !replaced.includes(each)).map(({ history }) => history);
+  if (replaced.length === 0 && spared.length > 0)
+    throw refusal(
+      client,
+      `layout 1 has backups that layout 2 does not replace, in the histories ${spared.map(({ name }) => name).join(', ')}; restore them, or forget them with --history`,
+    );
+  const kept = new Set(spared.flatMap((each) => [...each.checkpoints, ...each.segments, ...each.recordKeys]));
+  const isReplaced = (segment: Segment): boolean =>
+    !kept.has(segment) && independent.some((each) => precedesEnd(lastEntryOf(segment), each));
+  const checkpoints = generations.flatMap((each) => each.checkpoints).filter((each) => !kept.has(each));
+  return {
+    parts: replaced.map(({ history }) => history),
+    // The log links the checkpoints to their heir, so it goes after them.
+    steps: [
+      ...checkpointSteps(generations, checkpoints, spared.length > 0),
+      recordKeys.filter((key) => !kept.has(key)),
+      segments.filter(isReplaced).map(segmentKey),
+    ],
+  };
+}
+
+async function hasWholeCheckpoint(
+  client: ArchiveClient,
+  { checkpoints }: EpochHistory,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const newest = checkpoints.at(-1);
+  try {
+    if (newest !== undefined) await CheckpointDownload.open(client, newest, signal);
+    return newest !== undefined;
+  } catch (error) {
+    if (!(error instanceof SmaltiError) || error.retryable) throw error;
+    return false;
+  }
+}
+
+/**
+ * Returns the keys of the manifests, and then those of the indexes and packs that no other manifest may need.
+ * @param hasOtherHistory keeps the packs of the highest generation, on which a running upload may rely.
+ */
+function checkpointSteps(
+  generations: readonly Generation[],
+  checkpoints: readonly ArchivedCheckpoint[],
+  hasOtherHistory: boolean,
+): string[][] {
+  const deleted = new Set(checkpoints);
+  const unused = (hasOtherHistory ? generations.slice(0, -1) : generations).filter(
+    (each) => !each.hasUnknownManifest && each.checkpoints.every((checkpoint) => deleted.has(checkpoint)),
+  );
+  return [checkpoints.map(manifestKey), ...indexAndPackKeys(unused)];
+}
+
+function indexAndPackKeys(generations: readonly Generation[]): string[][] {
+  return [
+    generations.flatMap((each) => [...each.indexes.keys()].map((id) => indexKey(each, id))),
+    generations.flatMap((each) => [...each.packs.keys()].map((id) => packKey(each, id))),
+  ];
+}
+
+function keysOf({ generations, checkpoints, segments }: HistoryPart): string[] {
+  const used = generations.filter(({ generation }) =>
+    checkpoints.some((each) => each.generation === generation),
+  );
+  return [...checkpoints.map(manifestKey), ...segments.map(segmentKey), ...indexAndPackKeys(used).flat()];
+}
+
+function lastEntryOf({ last, lastTime }: Segment): LogPoint {
+  return { index: last, time: lastTime };
+}
+
+function describe(target: ForgetTarget): string {
+  return target === 'old-layout' ? 'layout 1' : `history ${target.history}`;
+}
+
+function refusal({ location }: ArchiveClient, message: string): SmaltiError {
+  return new SmaltiError('BAD_OPTION', `${location}: ${message}`);
 }

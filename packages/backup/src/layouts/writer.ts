@@ -1,36 +1,277 @@
-import type { AncestryPort } from '@smalti/core/internal';
+import { type CommittedLog, SmaltiError } from '@smalti/core';
+import type { Ancestry, AncestryPort } from '@smalti/core/internal';
+import { EpochKeeper } from '../ancestry/epoch-keeper.ts';
+import { EpochLogUploader } from '../ancestry/epoch-log-uploader.ts';
+import { Leadership } from '../ancestry/leadership.ts';
 import type { ArchiveClient } from '../archive/archive-client.ts';
-import { ArchiveUploader, type UploaderOptions } from '../upload/archive-uploader.ts';
-import { type LogSource, LogUploader } from '../upload/log-uploader.ts';
+import type { ArchivedCheckpoint, Layout } from '../archive/layout.ts';
+import { ArchiveUploader } from '../legacy/archive-uploader.ts';
+import { LogUploader } from '../legacy/log-uploader.ts';
+import { CheckpointUploader, type Upload, type UploaderOptions } from '../upload/checkpoint-uploader.ts';
+import { DAY_MS, DEFAULT_RETENTION } from '../upload/retention.ts';
+import type { LogSource } from '../upload/segment-upload.ts';
+import { Handover } from './handover.ts';
+import { findOtherWriter, listOldObjects } from './location.ts';
+
+/** A new leader waits this long for the switch to become possible, so that a new cluster writes no object of layout 1. */
+const SWITCH_WAIT_MS = 10_000;
+/** How often a leader inspects a location that another writer keeps in layout 1. */
+const INSPECT_EVERY_MS = 3_600_000;
 
 export interface ArchiveWriterOptions extends UploaderOptions {
+  /** True if the operator asks for layout 2 although other writers may use the location. */
   readonly isRequested: boolean;
+  /** The maximum time between two archived checkpoints. */
   readonly everyMs: number;
+  /** The term in which this node leads. Without it, every applied entry counts as one of that term. */
+  readonly term?: number;
+  /** How long a new leader deletes nothing. Default: five minutes. */
   readonly deleteAfterMs?: number;
+  /** The writer of this node's previous term, whose caches and counters are taken over. */
   readonly previous?: ArchiveWriter | undefined;
 }
 
+/** Backs up a group during one term. It chooses the layout, and passes each call on to that layout's uploaders. */
 export class ArchiveWriter {
-  readonly minCheckpointIndex: number = 0;
-  readonly checkpoints: Pick<ArchiveUploader, keyof ArchiveUploader>;
-  readonly log: Pick<LogUploader, keyof LogUploader>;
-  readonly status: { layout: 1 | 2 | null; waitsFor: string | null; mayForgetOld: boolean } = {
-    layout: 1,
-    waitsFor: null,
-    mayForgetOld: false,
-  };
+  readonly checkpoints: Pick<CheckpointUploader, keyof CheckpointUploader> = this.#routeCheckpoints();
+  /** The uploader of the log, which is idle until a layout is chosen. */
+  readonly log: Pick<LogUploader, keyof LogUploader> = this.#routeLog();
+  readonly #client: ArchiveClient;
+  readonly #options: Omit<ArchiveWriterOptions, 'previous'>;
+  readonly #leadership: Leadership;
+  readonly #keeper: EpochKeeper;
+  readonly #uploaders: Readonly<Record<Layout, CheckpointUploader>>;
+  readonly #logs: { readonly 1: LogUploader; readonly 2: EpochLogUploader };
+  readonly #handover: Handover;
+  readonly #waitsUntil: number;
+  #layout: Layout | null = null;
+  #waitsFor: string | null = null;
+  #hasEpochs: boolean | undefined;
+  #hasOldObjects: boolean | undefined;
+  #inspection: { readonly at: number; readonly otherWriter: string | null } | null = null;
+  /** During a handover, the upload of a checkpoint uploads the log too, so the calls need a queue. */
+  #logQueue: Promise<unknown> = Promise.resolve();
 
   constructor(
     client: ArchiveClient,
     source: LogSource,
-    _ancestry: AncestryPort,
-    options: ArchiveWriterOptions,
+    ancestry: AncestryPort,
+    { previous, ...options }: ArchiveWriterOptions,
   ) {
-    this.checkpoints = options.previous?.checkpoints ?? new ArchiveUploader(client, options);
-    this.log = new LogUploader(client, source);
+    const { clock } = client.ports;
+    const leadership = new Leadership(source, ancestry, options.term ?? 0, clock);
+    const isSameCluster = previous !== undefined && previous.#leadership.source.cluster === source.cluster;
+    const keeper = isSameCluster
+      ? previous.#keeper
+      : new EpochKeeper(client, leadership, options.deleteAfterMs);
+    keeper.leadership = leadership;
+    this.#client = client;
+    this.#options = options;
+    this.#leadership = leadership;
+    this.#keeper = keeper;
+    this.#uploaders = isSameCluster
+      ? previous.#uploaders
+      : { 1: new ArchiveUploader(client, options), 2: new CheckpointUploader(client, keeper, options) };
+    this.#logs = {
+      1: new LogUploader(client, { ...source, log: upToTerm(source.log, options.term ?? Infinity) }),
+      2: new EpochLogUploader(client, source, keeper),
+    };
+    this.#handover = new Handover(client, keeper, leadership);
+    this.#waitsUntil = clock.now() + SWITCH_WAIT_MS;
   }
 
-  async prepare(_signal: AbortSignal, _mayWait = true): Promise<boolean> {
+  /** `waitsFor` is the reason why the layout is not 2. */
+  get status(): {
+    readonly layout: Layout | null;
+    readonly waitsFor: string | null;
+    readonly mayForgetOld: boolean;
+  } {
+    return { layout: this.#layout, waitsFor: this.#waitsFor, mayForgetOld: this.#handover.mayForgetOld };
+  }
+
+  /** An earlier checkpoint cannot be uploaded, because the log does not record its epoch. */
+  get minCheckpointIndex(): number {
+    if (this.#layout !== 2) return this.#layout === 1 ? 0 : Infinity;
+    return this.#leadership.ancestry.current()?.epochs[0]?.first ?? Infinity;
+  }
+
+  /**
+   * Chooses the layout, and logs the switch once that is possible. Call it before the first upload, and regularly between uploads.
+   * @param mayWait false if the node is stopping, and must choose a layout now.
+   * @returns true if the layout has changed, so that the caller must take and upload a checkpoint.
+   * @throws SmaltiError `ARCHIVE_FAILED`.
+   */
+  async prepare(signal: AbortSignal, mayWait = true): Promise<boolean> {
+    if (this.#layout === 2) return false;
+    const { ancestry, source } = this.#leadership;
+    this.#hasEpochs ??= (await this.#keeper.listEpochs(signal)).epochs.length > 0;
+    const applied = ancestry.current();
+    if (applied === null) return false;
+    const obstacle = await this.#trySwitch(applied, signal);
+    this.#waitsFor = obstacle?.reason ?? null;
+    if (obstacle === null) {
+      await this.#handover.inspect(signal);
+      const hasChanged = this.#layout === 1 || applied.epochs.length === 0;
+      this.#layout = 2;
+      return hasChanged;
+    }
+    // The entries that are not applied yet may hold the switch.
+    if (obstacle.kind === 'unapplied' && this.#hasEpochs) return false;
+    if (
+      this.#layout === null &&
+      obstacle.kind !== 'lasting' &&
+      mayWait &&
+      this.#client.ports.clock.now() < this.#waitsUntil
+    ) {
+      if (obstacle.kind === 'unapplied') return false;
+      this.#hasOldObjects ??= (await listOldObjects(this.#client, source.cluster, signal)).length > 0;
+      if (!this.#hasOldObjects) return false;
+    }
+    this.#layout = 1;
     return false;
   }
+
+  /** Resolves with null once the group has switched and may write layout 2 to this location. */
+  async #trySwitch(
+    applied: Ancestry,
+    signal: AbortSignal,
+  ): Promise<{ readonly reason: string; readonly kind: 'unapplied' | 'brief' | 'lasting' } | null> {
+    const leadership = this.#leadership;
+    const hasSwitched = applied.epochs.length > 0;
+    if (!hasSwitched) {
+      if (!(await leadership.isInTerm(applied)))
+        return { reason: 'the leader has not applied its log yet', kind: 'unapplied' };
+      const blockers = leadership.ancestry.blockers();
+      const reasons = blockers.map(({ id, reason }) =>
+        reason === 'old'
+          ? `member ${id} must be upgraded to a release after 0.6.0`
+          : `member ${id} is not connected`,
+      );
+      if (blockers.length > 0)
+        return {
+          reason: reasons.join(', '),
+          kind: blockers.some(({ reason }) => reason === 'old') ? 'lasting' : 'brief',
+        };
+    }
+    const other = this.#hasEpochs || this.#options.isRequested ? null : await this.#findOtherWriter(signal);
+    if (other !== null) {
+      const reason = `${other}, and releases up to 0.6.0 cannot restore from a location with layout 2; set --archive-layout 2 once none of them needs it`;
+      return { reason, kind: 'lasting' };
+    }
+    const failure = hasSwitched ? null : await leadership.propose('switchLayout', signal);
+    return failure === null ? null : { reason: `the switch was not committed: ${failure}`, kind: 'brief' };
+  }
+
+  async #findOtherWriter(signal: AbortSignal): Promise<string | null> {
+    const at = this.#client.ports.clock.now();
+    if (this.#inspection === null || at - this.#inspection.at >= INSPECT_EVERY_MS) {
+      const { source } = this.#leadership;
+      this.#inspection = {
+        at,
+        otherWriter: await findOtherWriter(this.#client, source, this.#options.everyMs, signal),
+      };
+    }
+    return this.#inspection.otherWriter;
+  }
+
+  async #uploadCheckpoint(upload: Upload): Promise<ArchivedCheckpoint> {
+    const [handover, { manifest, signal }] = [this.#handover, upload];
+    if (this.#layout === null) {
+      const message = `${this.#client.location}: the backup has not begun, because ${this.#waitsFor ?? 'the leader has not applied its log yet'}`;
+      throw new SmaltiError('ARCHIVE_FAILED', message, { retryable: true });
+    }
+    if (!handover.writesOldLog) return await this.#uploaders[this.#layout].upload(upload);
+    await this.log.upload(signal);
+    await handover.storeBridges(manifest, signal);
+    const checkpoint = await this.#uploaders[2].upload({ ...upload, expectsBackups: false });
+    if (handover.needsCheckpoint) await handover.verify(checkpoint, signal);
+    this.#logs[2].refresh();
+    await this.log.upload(signal);
+    return checkpoint;
+  }
+
+  async #uploadLog(layout: Layout, signal: AbortSignal): Promise<void> {
+    try {
+      await this.#logs[layout].upload(signal);
+    } finally {
+      if (this.#handover.writesOldLog) await this.#logs[1].upload(signal);
+    }
+    await this.#handover.advance(this.#logs[2].restorableIndex, signal);
+  }
+
+  async #checkLog(layout: Layout, signal: AbortSignal): Promise<readonly string[]> {
+    const { days } = this.#options.retention ?? DEFAULT_RETENTION;
+    const foreign = await this.#logs[layout].check(signal);
+    await this.#handover.checkOldObjects(days * DAY_MS, signal);
+    return foreign;
+  }
+
+  /** Runs `work` after the earlier calls for the log, unless no layout is chosen yet. */
+  #enqueue<T>(work: (layout: Layout) => Promise<T>): Promise<T | undefined> {
+    const result = this.#logQueue.then(() => (this.#layout === null ? undefined : work(this.#layout)));
+    this.#logQueue = result.catch(() => {});
+    return result;
+  }
+
+  #routeCheckpoints(): ArchiveWriter['checkpoints'] {
+    const both = () => this.#uploaders;
+    const active = () => this.#uploaders[this.#layout ?? 2];
+    return {
+      get uploadedBytes() {
+        return both()[1].uploadedBytes + both()[2].uploadedBytes;
+      },
+      get listed() {
+        return active().listed;
+      },
+      get listedCheckpoints() {
+        return active().listedCheckpoints;
+      },
+      get warnings() {
+        return active().warnings;
+      },
+      get hasSecondWriter() {
+        return active().hasSecondWriter;
+      },
+      hasChanged: (signal, segments) => active().hasChanged(signal, segments),
+      isEmptied: (signal) => active().isEmptied(signal),
+      hasLostObjects: (signal) => active().hasLostObjects(signal),
+      upload: (upload) => this.#uploadCheckpoint(upload),
+    };
+  }
+
+  #routeLog(): ArchiveWriter['log'] {
+    const both = () => this.#logs;
+    const active = () => this.#logs[this.#layout ?? 2];
+    const restorable = () => (this.#handover.needsCheckpoint ? this.#logs[1] : active());
+    return {
+      get uploadedSegments() {
+        return both()[1].uploadedSegments + both()[2].uploadedSegments;
+      },
+      get uploadedEntryBytes() {
+        return both()[1].uploadedEntryBytes + both()[2].uploadedEntryBytes;
+      },
+      get gap() {
+        return restorable().gap;
+      },
+      get restorableIndex() {
+        return restorable().restorableIndex;
+      },
+      refresh: (listed) => active().refresh(listed),
+      upload: (signal) => this.#enqueue((layout) => this.#uploadLog(layout, signal)),
+      check: async (signal) => (await this.#enqueue((layout) => this.#checkLog(layout, signal))) ?? [],
+    };
+  }
+}
+
+/** Hides the entries of later terms. In the last upload of a deposed leader, they could pass the end of layout 1 that its successor records. */
+function upToTerm(log: CommittedLog, term: number): CommittedLog {
+  return {
+    get base() {
+      return log.base;
+    },
+    get commit() {
+      return log.commit;
+    },
+    read: async (first, maxBytes) => (await log.read(first, maxBytes)).filter((entry) => entry.term <= term),
+  };
 }

@@ -1,99 +1,77 @@
-import type { ClusterId } from '@smalti/core';
-import { type ArchiveClient, forEachConcurrently } from '../archive/archive-client.ts';
-import { encodeRecord, type RecordedCheckpoint } from '../archive/history-record.ts';
-import type { ArchivedCheckpoint } from '../archive/layout.ts';
-import { listRecordKeys, shortName } from '../archive/log-layout.ts';
-import { readManifestObject } from '../archive/objects.ts';
-import { byIndex, listCluster, pointOf } from '../history/claims.ts';
-import { type HistoryEvidence, OwnHistory } from '../history/own-history.ts';
+/* What the upload of a checkpoint needs to know about histories. Each layout has its own way to tell them apart. */
+import type { ChunkName, ClusterId, CommittedLog } from '@smalti/core';
+import type { ArchivedCheckpoint, Generation, Layout, LogPoint } from '../archive/layout.ts';
+import type { Segment } from '../archive/log-layout.ts';
 
-/** A record keeps this many checkpoints without a manifest. A deposed leader may still write one, and only a record can date it. */
-const MAX_UNLISTED_CHECKPOINTS = 8;
+/** The facts by which an uploader recognizes its own history in an archive. */
+export interface HistoryEvidence {
+  /** The committed entries of this node's log. */
+  readonly log: CommittedLog;
+  /** Committed entries that the node remembers, although its log may have compacted them. */
+  readonly remembered: readonly LogPoint[];
+  /** Resolves once `log.commit` covers every entry that was committed before the call. This needs a quorum. */
+  readBarrier(signal: AbortSignal): Promise<unknown>;
+}
 
-/** An uploader's history in an archive, with the record that describes it. */
+/** The checkpoint that is being uploaded. */
+export interface PendingCheckpoint extends LogPoint {
+  readonly cluster: ClusterId;
+  readonly root: ChunkName;
+  readonly leadMs: number;
+  readonly stateBytes: number;
+  readonly evidence: HistoryEvidence | undefined;
+}
+
+/** A listing of one cluster, divided into the objects of the uploader's history and the others. */
+export interface ListedHistory {
+  readonly listing: {
+    readonly generations: readonly Generation[];
+    readonly checkpoints: readonly ArchivedCheckpoint[];
+    readonly segments: readonly Segment[];
+  };
+  /** The newest state of another history, or null. */
+  readonly foreignTip: LogPoint | null;
+  /** The segments that belong to this history and to no other, in ascending order. */
+  readonly deletableSegments: readonly Segment[];
+  has(checkpoint: ArchivedCheckpoint): boolean;
+  /** Returns true if the checkpoint belongs to this history, and no other history needs it. */
+  mayDelete(checkpoint: ArchivedCheckpoint): boolean;
+}
+
+/** The uploader's history, once the archive has the objects that describe it. */
 export interface RecordedHistory {
-  readonly history: OwnHistory;
-  readonly recordKey: string;
+  readonly history: ListedHistory;
+  /** The fields that the layout adds to the key of the pending checkpoint. */
+  readonly keyFields: Pick<ArchivedCheckpoint, 'epoch' | 'leadMs' | 'stateBytes'>;
+  /** The keys of earlier descriptions of this history, which can be deleted. */
+  readonly supersededKeys: readonly string[];
+  /** The newest checkpoint of each other history: a prefix of its root, and the size of its state. */
+  readonly foreignStates: readonly { readonly name: string; readonly bytes: number }[];
+  /** True if the listing began while {@link HistoryKeeper.delaysDeletion} was true. */
+  readonly delaysDeletion: boolean;
   /** Returns the size of a checkpoint's state, or 0 if it is unknown. */
   sizeOf(checkpoint: ArchivedCheckpoint): number;
 }
 
-/** Keeps the record of an uploader's history up to date, and notices when the archive's records change. */
-export class HistoryKeeper {
-  readonly #client: ArchiveClient;
-  readonly #onListed: (history: OwnHistory) => void;
-  #lastHistory: (RecordedHistory & { readonly cluster: ClusterId }) | null = null;
-
-  /** @param onListed called with each listing before anything is written, because a store may refuse writes alone. */
-  constructor(client: ArchiveClient, onListed: (history: OwnHistory) => void) {
-    this.#client = client;
-    this.#onListed = onListed;
-  }
-
-  /** Lists the archive, finds the history of `uploaded` in it, and writes that history's record unless the archive has it. */
-  async update(
-    cluster: ClusterId,
-    uploaded: RecordedCheckpoint,
-    evidence: HistoryEvidence | undefined,
-    signal: AbortSignal,
-  ): Promise<RecordedHistory> {
-    const client = this.#client;
-    const listing = await listCluster(client, cluster, signal, this.#lastHistory?.history.listing);
-    const history = await OwnHistory.of(listing, uploaded, evidence, signal);
-    this.#onListed(history);
-    const recorded = listing.records.flatMap(({ checkpoints }) => checkpoints);
-    const known = new Map([uploaded, ...recorded].map((each) => [each.name, each]));
-    const own = new Map(
-      listing.checkpoints.filter((each) => history.has(each)).map((each) => [shortName(each), each]),
-    );
-    await forEachConcurrently(own, async ([name, checkpoint]) => {
-      if (known.has(name)) return;
-      // Release 0.3.0 has uploaded this checkpoint. Its size only guides retention, so an unreadable manifest is no reason to fail.
-      const object = await readManifestObject(client, checkpoint, signal).catch(() => null);
-      known.set(name, { ...pointOf(checkpoint), leadMs: 0, bytes: object?.manifest.bytes ?? 0 });
-    });
-    const adopted = history.adopted.flatMap(({ record }) => record?.checkpoints ?? []).sort(byIndex);
-    const unlisted = [...new Set(adopted.map(({ name }) => name))]
-      .filter((name) => !own.has(name) && name !== uploaded.name)
-      .slice(-MAX_UNLISTED_CHECKPOINTS);
-    const checkpoints = [...known.values()]
-      .filter(
-        ({ name }) =>
-          own.has(name) || name === uploaded.name || /* mark: late-manifest */ unlisted.includes(name),
-      )
-      .sort(byIndex);
-    const { key, object } = encodeRecord(
-      cluster,
-      { checkpoints, foreign: history.foreignNames },
-      client.ports.hasher,
-    );
-    if (!listing.records.some((each) => each.key === key)) await client.put(key, object, signal);
-    this.#lastHistory = {
-      cluster,
-      history,
-      recordKey: key,
-      sizeOf: (each) => known.get(shortName(each))?.bytes ?? 0,
-    };
-    return this.#lastHistory;
-  }
-
-  /** Returns true if the last record is gone. It costs one small read. */
-  async isEmptied(signal: AbortSignal): Promise<boolean> {
-    return this.#lastHistory !== null && !(await this.#client.has(this.#lastHistory.recordKey, signal));
-  }
-
+/** Describes an uploader's history in the archive, and notices when the archive changes. */
+export interface HistoryKeeper {
+  readonly layout: Layout;
+  /** True while another writer may not have shown itself yet. */
+  readonly delaysDeletion: boolean;
   /**
-   * Returns true if the last record is gone, or an unknown writer has added a record or one of `segments`. It costs one short listing.
-   * @param segments the ids of archived segments that the caller has not written.
+   * Lists the archive, and writes the objects that must precede the manifest of `pending`.
+   * @param onListed called before anything is written, because a store may refuse writes alone.
    */
-  async hasChanged(signal: AbortSignal, segments: readonly string[]): Promise<boolean> {
-    if (this.#lastHistory === null) return false;
-    const { cluster, history, recordKey } = this.#lastHistory;
-    const { listing, foreign } = history;
-    const keys = await listRecordKeys(this.#client, cluster, signal);
-    const known = new Set([recordKey, ...listing.recordKeys, ...listing.segments.map(({ id }) => id)]);
-    const hasNews = [...keys, ...segments].some((name) => !known.has(name));
-    // A second writer that is already known adds objects all the time.
-    return !keys.includes(recordKey) || (foreign.length === 0 && hasNews);
-  }
+  update(
+    pending: PendingCheckpoint,
+    onListed: (history: ListedHistory) => void,
+    signal: AbortSignal,
+  ): Promise<RecordedHistory>;
+  /** Returns true if the archive was emptied since the last update. It costs one small read. */
+  isEmptied(signal: AbortSignal): Promise<boolean>;
+  /**
+   * Returns true if the archive was emptied or has a new writer since the last update.
+   * @param segments the ids of archived segments that the log's uploader does not recognize.
+   */
+  hasChanged(signal: AbortSignal, segments: readonly string[]): Promise<boolean>;
 }

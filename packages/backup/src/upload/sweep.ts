@@ -2,14 +2,13 @@ import type { SmaltiError } from '@smalti/core';
 import { type ArchiveClient, forEachConcurrently } from '../archive/archive-client.ts';
 import { type Generation, indexKey, manifestKey, packKey, totalBytes } from '../archive/layout.ts';
 import { type Segment, segmentKey } from '../archive/log-layout.ts';
-import type { OwnHistory } from '../history/own-history.ts';
+import type { ListedHistory } from './history-keeper.ts';
 
 /** The objects that retention has given up. The generations list only the checkpoints of the uploader's history. */
 interface ExpiredObjects {
   readonly generations: readonly Generation[];
   readonly segments: readonly Segment[];
-  /** The key of the uploader's record, which replaces the earlier records of its history. */
-  readonly recordKey: string;
+  readonly supersededKeys: readonly string[];
 }
 
 /**
@@ -18,15 +17,12 @@ interface ExpiredObjects {
  */
 export async function sweep(
   client: ArchiveClient,
-  history: OwnHistory,
-  { generations, segments, recordKey }: ExpiredObjects,
+  history: ListedHistory,
+  { generations, segments, supersededKeys }: ExpiredObjects,
   signal: AbortSignal,
 ): Promise<{ readonly bytes: number; readonly failure: string | null }> {
-  const records = history.adopted.flatMap(({ record }) =>
-    record && record.key < recordKey ? [record.key] : [],
-  );
   const deletions = [
-    { steps: [records], bytes: 0 },
+    { steps: [supersededKeys], bytes: 0 },
     ...generations.map((each) => planDeletion(each, history)),
     { steps: [segments.map(segmentKey)], bytes: totalBytes(segments) },
   ];
@@ -46,10 +42,13 @@ export async function sweep(
 }
 
 /** The manifests go first, so that an interrupted deletion leaves no checkpoint without its packs. */
-function planDeletion(generation: Generation, history: OwnHistory): { steps: string[][]; bytes: number } {
+function planDeletion(generation: Generation, history: ListedHistory): { steps: string[][]; bytes: number } {
   const manifests = generation.checkpoints.filter((each) => history.mayDelete(each)).map(manifestKey);
   const listed = history.listing.generations.find((each) => each.generation === generation.generation);
-  if (/* mark: generation-is-shared */ manifests.length !== listed?.checkpoints.length)
+  if (
+    /* mark: generation-is-shared */ manifests.length !== listed?.checkpoints.length ||
+    generation.hasUnknownManifest
+  )
     return { steps: [manifests], bytes: 0 };
   const indexes = [...generation.indexes.keys()].map((id) => indexKey(generation, id));
   const packs = [...generation.packs.keys()].map((id) => packKey(generation, id));

@@ -1,6 +1,6 @@
 import { type Bug, bugsFor } from '@smalti/simulation/bug';
 
-const UPLOADER = 'packages/backup/src/upload/archive-uploader.ts';
+const UPLOADER = 'packages/backup/src/upload/checkpoint-uploader.ts';
 /** An uploader without a log leaves newer checkpoints alone, which would hide some bugs. One whose log confirms them adopts them. */
 const ADOPTS_NEWER_CLAIMS = { 'ahead-claims': '[]' };
 
@@ -170,7 +170,7 @@ export const BUGS: readonly Bug[] = [
     },
     'ambiguous-path-deleted': {
       what: 'Retention deletes a path that continues a shared checkpoint, although a copy may have written it',
-      file: 'packages/backup/src/history/own-history.ts',
+      file: 'packages/backup/src/legacy/own-history.ts',
       find: 'newest !== undefined && newest.index <= this.sharedIndex',
       replace: 'false',
       symptom: /keeps a copy's log after a shared checkpoint/,

@@ -45,6 +45,6 @@ it('a leader skips automatic checkpoints, and uploads one that a follower has re
   const requested = await cluster.run(group.checkpoints.take());
   await cluster.advance(3_000);
   // The packs are listed before and after the upload, and not again for the log.
-  expect(list.mock.calls.filter(([prefix]) => prefix.startsWith('v1/'))).toHaveLength(2);
+  expect(list.mock.calls.filter(([prefix]) => /^v2\/\w+\/(checkpoints\/)?$/.test(prefix))).toHaveLength(2);
   expect((await newestPoint()).checkpoint.root).toBe(requested.root);
 });

@@ -4,24 +4,17 @@
  */
 import type { ClusterId } from '@smalti/core';
 import type { ArchiveClient } from '../archive/archive-client.ts';
-import { type HistoryRecord, readRecords } from '../archive/history-record.ts';
-import { type ArchivedCheckpoint, type Generation, listGenerations } from '../archive/layout.ts';
 import {
-  buildPaths,
-  checkpointsOn,
-  endsOf,
-  listSegments,
-  type Segment,
-  type SegmentPath,
-  shortName,
-} from '../archive/log-layout.ts';
+  type ArchivedCheckpoint,
+  byIndex,
+  type Generation,
+  type LogPoint,
+  listGenerations,
+} from '../archive/layout.ts';
+import { listSegments, type Segment, shortName } from '../archive/log-layout.ts';
 import { type Comparison, compareAcrossGaps, compareOverlaps } from './comparisons.ts';
-
-/** A position in a log, and its group time. */
-export interface LogPoint {
-  readonly index: number;
-  readonly time: number;
-}
+import { type HistoryRecord, readRecords } from './history-record.ts';
+import { buildPaths, checkpointsOn, endsOf, type SegmentPath } from './paths.ts';
 
 /** A checkpoint or the end of a segment, with its short name or id. */
 export interface NamedPoint extends LogPoint {
@@ -53,8 +46,8 @@ export async function listCluster(
   signal: AbortSignal,
   earlier?: ClusterListing,
 ): Promise<ClusterListing> {
-  const generations = await listGenerations(client, cluster, signal);
-  const segments = await listSegments(client, cluster, signal);
+  const generations = await listGenerations(client, 1, cluster, signal);
+  const segments = await listSegments(client, 1, cluster, signal);
   const { keys: recordKeys, records } = await readRecords(client, cluster, signal);
   const checkpoints = generations.flatMap((each) => each.checkpoints).sort(byIndex);
   const paths = buildPaths(segments);
@@ -270,10 +263,6 @@ export function buildClaims({ checkpoints, paths, comparisons, records }: Cluste
 
 export function pointOf(checkpoint: Pick<ArchivedCheckpoint, 'index' | 'time' | 'root'>): NamedPoint {
   return { index: checkpoint.index, time: checkpoint.time, name: shortName(checkpoint) };
-}
-
-export function byIndex(a: { readonly index: number }, b: { readonly index: number }): number {
-  return a.index - b.index;
 }
 
 /** Returns the last index of the segments with which both paths begin, or 0. */

@@ -1,27 +1,16 @@
-import type { CommittedLog } from '@smalti/core';
-import type { ArchivedCheckpoint } from '../archive/layout.ts';
-import { checkpointNamesOn, checkpointsOn, endsOf, type Segment, shortName } from '../archive/log-layout.ts';
+import { type ArchivedCheckpoint, byIndex, type LogPoint } from '../archive/layout.ts';
+import { type Segment, shortName } from '../archive/log-layout.ts';
+import type { HistoryEvidence } from '../upload/history-keeper.ts';
 import {
   buildClaims,
-  byIndex,
   Claim,
   type ClusterListing,
   conflictingAmong,
   Lineage,
-  type LogPoint,
   type NamedPoint,
   pointOf,
 } from './claims.ts';
-
-/** The facts by which an uploader recognizes its own history in an archive. */
-export interface HistoryEvidence {
-  /** The committed entries of this node's log. */
-  readonly log: CommittedLog;
-  /** Committed entries that the node remembers, although its log may have compacted them. */
-  readonly remembered: readonly LogPoint[];
-  /** Resolves once `log.commit` covers every entry that was committed before the call. This needs a quorum. */
-  readBarrier(signal: AbortSignal): Promise<unknown>;
-}
+import { checkpointNamesOn, checkpointsOn, endsOf } from './paths.ts';
 
 /** Divides the objects of a cluster into those of the uploader's history, and the others. */
 export class OwnHistory {

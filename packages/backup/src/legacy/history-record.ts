@@ -1,14 +1,15 @@
 /*
- * A history record. Numbers are varints, and names have 8 bytes.
+ * A history record, under `log/<cluster>/histories-1/<index>-<hash>`. Numbers are varints, and names have 8 bytes.
  *
  *   the number of checkpoints; for each, in ascending order: its index, group time, lead, size and short name
  *   then the name of each checkpoint or segment that belongs to another history
  */
 import { ByteWriter, type ClusterId, fromHex, type Hasher, toHex } from '@smalti/core';
-import { type ArchiveClient, forEachConcurrently } from './archive-client.ts';
-import { listRecordKeys, recordKey } from './log-layout.ts';
-import { computeChecksum, decodeOrNull, MAX_OBJECT_BYTES } from './objects.ts';
+import { type ArchiveClient, forEachConcurrently } from '../archive/archive-client.ts';
+import { padIndex } from '../archive/layout.ts';
+import { computeChecksum, decodeOrNull, MAX_OBJECT_BYTES } from '../archive/objects.ts';
 
+const RECORD_NAME_PATTERN = /^\d{16}-[0-9a-f]{16}$/;
 const NAME_BYTES = 8;
 /** Records accumulate in a store that refuses deletions. Each repeats its predecessors, so only this many of the newest are read. */
 const MAX_RECORDS_READ = 32;
@@ -69,6 +70,25 @@ export async function readRecords(
     if (!isReplaced || listings >= MAX_LISTINGS)
       return { keys, records: records.sort((a, b) => (a.key < b.key ? -1 : 1)) };
   }
+}
+
+/** Lists the keys of a cluster's history records, in ascending order. */
+export async function listRecordKeys(
+  client: ArchiveClient,
+  cluster: ClusterId,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const folder = recordFolder(cluster);
+  const keys = (await client.list(folder, signal)).map(({ key }) => key);
+  return keys.filter((key) => RECORD_NAME_PATTERN.test(key.slice(folder.length))).sort();
+}
+
+function recordKey(cluster: ClusterId, index: number, hash: string): string {
+  return `${recordFolder(cluster)}${padIndex(index)}-${hash}`;
+}
+
+function recordFolder(cluster: ClusterId): string {
+  return `log/${cluster}/histories-1/`;
 }
 
 function decodeRecord(key: string, object: Uint8Array, hasher: Hasher): HistoryRecord | null {

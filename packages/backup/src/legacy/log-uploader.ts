@@ -1,53 +1,23 @@
-import {
-  type ClusterId,
-  type CommittedLog,
-  type Entry,
-  joinFrames,
-  type Manifest,
-  SmaltiError,
-} from '@smalti/core';
+import { type Entry, joinFrames, type Manifest } from '@smalti/core';
 import type { ArchiveClient } from '../archive/archive-client.ts';
-import { type ArchivedCheckpoint, listGenerations, manifestKey, warmCheckpoints } from '../archive/layout.ts';
 import {
-  buildPaths,
-  checkpointsOn,
-  endsOf,
-  listSegments,
-  type Segment,
-  type SegmentPath,
-  segmentKey,
-  shortName,
-} from '../archive/log-layout.ts';
-import { computeSegmentId, encodeSegment, endsSegment, SEGMENT_BYTES } from '../archive/segment.ts';
-import { byIndex } from '../history/claims.ts';
-
-/** The replica whose log a {@link LogUploader} archives. */
-export interface LogSource {
-  /** The id of the cluster whose log is archived. */
-  readonly cluster: ClusterId;
-  /** The committed entries of this node's log. */
-  readonly log: CommittedLog;
-  /** Returns the agreed checkpoints on this node, oldest first. */
-  checkpoints(): readonly Manifest[];
-  /**
-   * Returns how far group time was ahead of calendar time at the first of some consecutive entries, in milliseconds, and how many of them
-   * share that lead: at least one.
-   * @param previousMs the lead at the previous entry, if that is archived.
-   */
-  date(
-    entries: readonly Entry[],
-    previousMs: number | undefined,
-  ): Promise<{ readonly leadMs: number; readonly count: number }>;
-  /** Called when a gap opens, or the archive has lost entries. */
-  warn(message: string): void;
-}
+  type ArchivedCheckpoint,
+  byIndex,
+  listGenerations,
+  manifestKey,
+  warmCheckpoints,
+} from '../archive/layout.ts';
+import { listSegments, type Segment, shortName } from '../archive/log-layout.ts';
+import { computeSegmentId, SEGMENT_BYTES } from '../archive/segment.ts';
+import { describeGap, type LogSource, uploadSegment } from '../upload/segment-upload.ts';
+import { buildPaths, checkpointsOn, endsOf, type SegmentPath } from './paths.ts';
 
 /** The end of the path that an uploader extends. */
 type Tip = Pick<Segment, 'last' | 'id'>;
 
 /**
  * Uploads committed entries to an archive. Like the upload of a checkpoint, this needs no proof of leadership. The caller runs one
- * upload at a time.
+ * upload at a time. It writes layout 1.
  */
 export class LogUploader {
   /** The number of segments that this uploader has sent. */
@@ -113,7 +83,7 @@ export class LogUploader {
 
   /**
    * Checks that the archive still has the newest checkpoint on the path and the segments after it, and uploads lost segments again. It
-   * costs one short listing. Returns the ids of the listed segments that are not on the path, which another writer has put there.
+   * lists only the log's end. Returns the ids of the listed segments that are not on the path, which another writer has put there.
    * @throws as `upload` does.
    */
   async check(signal: AbortSignal): Promise<readonly string[]> {
@@ -122,7 +92,7 @@ export class LogUploader {
     const checkpoints = (this.#checkpoints ?? []).toSorted(byIndex);
     const start = path.length === 0 ? undefined : checkpointsOn(path, checkpoints).at(-1);
     const first = start === undefined ? (path[0]?.first ?? tip.last + 1) : start.index + 1;
-    const listed = await listSegments(client, this.#source.cluster, signal, [first, tip.last + 1]);
+    const listed = await listSegments(client, 1, this.#source.cluster, signal, [first, tip.last + 1]);
     const warm = warmIds(listed);
     const isWhole =
       path.every(({ id, last }) => last < first || warm.has(id)) &&
@@ -136,20 +106,15 @@ export class LogUploader {
   }
 
   async #append(tip: Tip, read: readonly Entry[], signal: AbortSignal): Promise<void> {
-    const client = this.#client;
-    const entries = read.slice(0, read.findIndex(endsSegment) + 1 || read.length);
-    const { leadMs, count } = await this.#source.date(entries, this.#path.at(-1)?.leadMs);
-    const place = { cluster: this.#source.cluster, parent: tip.id, leadMs };
-    const { segment, object } = await encodeSegment(entries.slice(0, count), place, client.ports);
-    const key = segmentKey(segment);
-    await client.put(key, object, signal);
-    const end = await client.get(key, { offset: object.length - 1, length: 1 }, signal);
-    if (end?.[0] !== object.at(-1)) {
-      const message = `${client.location} did not return ${key} after it was written; check that no other program changes or deletes its objects`;
-      throw new SmaltiError('ARCHIVE_FAILED', message, { retryable: true });
-    }
+    const place = {
+      layout: 1,
+      parent: tip.id,
+      isStart: false,
+      previousLeadMs: this.#path.at(-1)?.leadMs,
+    } as const;
+    const { segment, entryBytes } = await uploadSegment(this.#client, this.#source, read, place, signal);
     this.uploadedSegments += 1;
-    for (const { frame } of entries.slice(0, count)) this.uploadedEntryBytes += frame.length;
+    this.uploadedEntryBytes += entryBytes;
     this.#path.push(segment);
     this.#tip = segment;
   }
@@ -160,8 +125,8 @@ export class LogUploader {
     const refreshes = this.#refreshCount;
     const given = this.#givenCheckpoints;
     this.#givenCheckpoints = null;
-    const checkpoints = given ?? warmCheckpoints(await listGenerations(this.#client, cluster, signal));
-    const segments = await listSegments(this.#client, cluster, signal);
+    const checkpoints = given ?? warmCheckpoints(await listGenerations(this.#client, 1, cluster, signal));
+    const segments = await listSegments(this.#client, 1, cluster, signal);
     const paths = buildPaths(segments)
       .flatMap((path) => [path, this.#findKnownPrefix(path)])
       .filter((path) => path.length > 0 && endsOf(path).tip.last <= log.commit)
@@ -245,7 +210,7 @@ export class LogUploader {
 
   #noteGap({ last }: Tip, start: number): void {
     if (last >= start || this.gap !== null) return;
-    this.gap = `the archived log has a gap: the entries ${last + 1} to ${start} were compacted before they were uploaded, so a restore cannot reach the states between them`;
+    this.gap = describeGap('compacted', last + 1, start);
     this.#source.warn(this.gap);
   }
 
@@ -260,7 +225,7 @@ export class LogUploader {
     const warm = warmIds(listed);
     const lost = this.#path.find(({ id, last }) => last > from && last <= start && !warm.has(id));
     if (lost === undefined || this.gap !== null) return;
-    this.gap = `the archived log has a gap: the entries ${lost.first} to ${lost.last} are lost or in cold storage, so a restore cannot reach the states between them and the next archived checkpoint; check that no lifecycle rule or other program changes the archive`;
+    this.gap = describeGap('lost', lost.first, lost.last);
     this.#source.warn(this.gap);
   }
 

@@ -3,9 +3,12 @@ import { type CheckpointRoot, openRoot } from '@smalti/core/checkpoint';
 import type { ArchiveClient } from '../archive/archive-client.ts';
 import {
   type ArchivedCheckpoint,
+  byIndex,
   type Generation,
+  type LogPoint,
   listGenerations,
   manifestKey,
+  nameOf,
   nextGeneration,
   totalBytes,
   warmCheckpoints,
@@ -14,16 +17,8 @@ import { computeChecksum, encodeManifestObject, readManifestObject } from '../ar
 import { type Pack, PackSet } from '../archive/pack-set.ts';
 import { PackWriter } from '../archive/pack-writer.ts';
 import { type ChunkSource, readAll, requireAgreed } from '../checkpoint/reachable-chunks.ts';
-import { byIndex, type LogPoint, pointOf } from '../history/claims.ts';
-import type { HistoryEvidence, OwnHistory } from '../history/own-history.ts';
-import {
-  DAY_MS,
-  DEFAULT_RETENTION,
-  expiredObjects,
-  type Retention,
-  trustedTime,
-} from '../history/retention.ts';
-import { HistoryKeeper, type RecordedHistory } from './history-keeper.ts';
+import type { HistoryEvidence, HistoryKeeper, ListedHistory, RecordedHistory } from './history-keeper.ts';
+import { DAY_MS, DEFAULT_RETENTION, expiredObjects, type Retention, trustedTime } from './retention.ts';
 import { sweep } from './sweep.ts';
 import {
   canBuildOn,
@@ -87,14 +82,13 @@ export interface Upload {
   readonly expectsBackups?: boolean;
 }
 
+type KeyedRoot = CheckpointRoot & Pick<RecordedHistory, 'keyFields'>;
+
 type ResolvedUpload = Upload &
   Required<Pick<Upload, 'pace' | 'leadMs'>> & { readonly checkpointLeadMs: number };
 
-/**
- * Uploads checkpoints to an archive, sending only the chunks that the newest generation lacks, and applies the retention policy. It
- * needs no lock and no proof of leadership: several uploaders may use one archive at once. Each uploader runs one upload at a time.
- */
-export class ArchiveUploader {
+/** Uploads checkpoints in the layout of a {@link HistoryKeeper}, one at a time, and applies the retention policy. It needs no lock. */
+export class CheckpointUploader {
   /** The total size of the packs that this uploader has sent. */
   uploadedBytes = 0;
   /**
@@ -109,6 +103,8 @@ export class ArchiveUploader {
   readonly #historyKeeper: HistoryKeeper;
   readonly #warnings = new Map<'second writer' | 'emptied' | 'not deleted', string>();
   #emptiedAt = 0;
+  /** True if the last upload found expired objects, but was too early to delete them. */
+  #isSweepOwed = false;
   /** The loaded packs of the last generation that was written to. */
   #packs: PackSet;
   /** The last upload, unless a later one has begun to write. */
@@ -116,7 +112,7 @@ export class ArchiveUploader {
   /** The last generation in which a corrupt or unreadable object was found, and the time of the discovery. */
   #damagedGeneration: { readonly generation: string; readonly at: number } | null = null;
 
-  constructor(client: ArchiveClient, options: UploaderOptions = {}) {
+  constructor(client: ArchiveClient, historyKeeper: HistoryKeeper, options: UploaderOptions) {
     const {
       retention = DEFAULT_RETENTION,
       maxGapMs = DAY_MS,
@@ -126,7 +122,7 @@ export class ArchiveUploader {
     this.#client = client;
     this.#options = { retention, maxGapMs, packBytes: Math.min(packBytes, PACK_BYTES), warn };
     this.#packs = new PackSet(client);
-    this.#historyKeeper = new HistoryKeeper(client, (history) => this.#noteListing(history));
+    this.#historyKeeper = historyKeeper;
   }
 
   /** The problems that the last upload found, although they did not fail it. */
@@ -144,6 +140,7 @@ export class ArchiveUploader {
    * @param segments the result of {@link LogUploader.check}.
    */
   hasChanged(signal: AbortSignal, segments: readonly string[] = []): Promise<boolean> {
+    if (this.#isSweepOwed && !this.#historyKeeper.delaysDeletion) return Promise.resolve(true);
     return this.#historyKeeper.hasChanged(signal, segments);
   }
 
@@ -159,7 +156,12 @@ export class ArchiveUploader {
   async hasLostObjects(signal: AbortSignal): Promise<boolean> {
     if (this.#base === null) return false;
     const { checkpoint, packs } = this.#base;
-    const generations = await listGenerations(this.#client, checkpoint.cluster, signal);
+    const generations = await listGenerations(
+      this.#client,
+      this.#historyKeeper.layout,
+      checkpoint.cluster,
+      signal,
+    );
     return !generations.some(
       (each) => isCheckpointListed(checkpoint, each) && packs.every((pack) => isPackListed(pack, each)),
     );
@@ -191,15 +193,20 @@ export class ArchiveUploader {
 
   async #upload(root: CheckpointRoot, upload: ResolvedUpload): Promise<ArchivedCheckpoint> {
     const { manifest } = upload;
-    let { history } = await this.#listHistory(root, upload);
+    let recorded = await this.#listHistory(root, upload);
+    let { history } = recorded;
     this.#checkNotEmptied(history, upload);
     for (let moves = 0; moves <= MAX_GENERATION_SWITCHES; moves++) {
-      const generation = this.#chooseGeneration(history, root, manifest);
+      const generation = this.#chooseGeneration(recorded, root, manifest);
       this.#noteListing(history);
-      const stored = await this.#storeCheckpoint(generation, root, upload);
+      const stored = await this.#storeCheckpoint(
+        generation,
+        { ...root, keyFields: recorded.keyFields },
+        upload,
+      );
       // List the generations again. Another uploader that has started a higher generation may delete our generation without ever having
       // seen the new manifest.
-      const recorded = await this.#listHistory(root, upload);
+      recorded = await this.#listHistory(root, upload);
       ({ history } = recorded);
       const { generations } = history.listing;
       const highest = /* mark: highest-generation */ generations.at(-1);
@@ -221,7 +228,7 @@ export class ArchiveUploader {
   /** Writes a checkpoint into a generation, and checks that it can be read. `result` is null if the generation has some `damage`. */
   async #storeCheckpoint(
     generation: Generation,
-    root: CheckpointRoot,
+    root: KeyedRoot,
     upload: ResolvedUpload,
   ): Promise<{ packs: readonly Pack[]; result: UploadBase | null; damage: string }> {
     const { signal } = upload;
@@ -263,9 +270,16 @@ export class ArchiveUploader {
     root: CheckpointRoot,
     { manifest, checkpointLeadMs, evidence, signal }: ResolvedUpload,
   ): Promise<RecordedHistory> {
-    const point = pointOf({ index: root.anchor.index, time: root.time, root: manifest.root });
-    const uploaded = { ...point, leadMs: checkpointLeadMs, bytes: manifest.bytes };
-    const recorded = await this.#historyKeeper.update(root.cluster, uploaded, evidence, signal);
+    const pending = {
+      cluster: root.cluster,
+      index: root.anchor.index,
+      time: root.time,
+      root: manifest.root,
+      leadMs: checkpointLeadMs,
+      stateBytes: manifest.bytes,
+      evidence,
+    };
+    const recorded = await this.#historyKeeper.update(pending, (listed) => this.#noteListing(listed), signal);
     const other = recorded.history.foreignTip;
     this.#setWarning(
       'second writer',
@@ -275,7 +289,7 @@ export class ArchiveUploader {
     return recorded;
   }
 
-  #noteListing(history: OwnHistory): void {
+  #noteListing(history: ListedHistory): void {
     const { generations, segments } = history.listing;
     const usable = generations.filter(
       (each) => each.cold.size === 0 && each.generation !== this.#damagedGeneration?.generation,
@@ -287,7 +301,7 @@ export class ArchiveUploader {
     };
   }
 
-  #checkNotEmptied({ listing }: OwnHistory, { expectsBackups }: ResolvedUpload): void {
+  #checkNotEmptied({ listing }: ListedHistory, { expectsBackups }: ResolvedUpload): void {
     const now = this.#client.ports.clock.now();
     if (expectsBackups && listing.checkpoints.length === 0) {
       this.#emptiedAt = now;
@@ -308,7 +322,11 @@ export class ArchiveUploader {
    * Chooses the generation to upload into. Reuses the highest generation unless it is full or damaged. A generation without a checkpoint
    * never counts as full, because otherwise a slow upload would never end.
    */
-  #chooseGeneration(history: OwnHistory, root: CheckpointRoot, manifest: Manifest): Generation {
+  #chooseGeneration(
+    { history, foreignStates }: RecordedHistory,
+    root: CheckpointRoot,
+    manifest: Manifest,
+  ): Generation {
     const highest = history.listing.generations.at(-1);
     if (
       highest !== undefined &&
@@ -319,10 +337,11 @@ export class ArchiveUploader {
     if (highest !== undefined && highest.generation !== this.#damagedGeneration?.generation) {
       const { checkpoints, bytes } = highest;
       // All writers share the highest generation. One with a small state must not make another send its large state again and again.
-      const others = history.foreign.flatMap(({ record }) => record?.checkpoints.slice(-1) ?? []);
       const stateBytes =
         manifest.bytes +
-        totalBytes(others.filter(({ name }) => checkpoints.some((each) => each.root.startsWith(name))));
+        totalBytes(
+          foreignStates.filter(({ name }) => checkpoints.some((each) => each.root.startsWith(name))),
+        );
       const [first] = checkpoints;
       if (first === undefined || checkpoints.some((each) => each.root === manifest.root)) return highest;
       // A jump of time must not start a generation, because the oldest generation might then be deleted.
@@ -334,7 +353,12 @@ export class ArchiveUploader {
         checkpoints.length >= MAX_GENERATION_CHECKPOINTS;
       if (!isFull) return highest;
     }
-    return nextGeneration(root.cluster, highest, toHex(this.#client.ports.random.bytes(4)));
+    return nextGeneration(
+      this.#historyKeeper.layout,
+      root.cluster,
+      highest,
+      toHex(this.#client.ports.random.bytes(4)),
+    );
   }
 
   /** Writes the chunks that the generation lacks. */
@@ -345,8 +369,7 @@ export class ArchiveUploader {
     const [client, set, last] = [this.#client, this.#packs, this.#base];
     this.#base = /* mark: base-is-finished */ null;
     const base = last !== null && canBuildOn(last, set, generation, manifest) ? last : null;
-    const name = { cluster: generation.cluster, generation: generation.generation };
-    const writer = new PackWriter(client, name, set, this.#options.packBytes, signal);
+    const writer = new PackWriter(client, nameOf(generation), set, this.#options.packBytes, signal);
     const content = { manifest, parts, hasher: client.ports.hasher };
     const tree = await uploadTree(content, { set, writer, base }, async () => {
       await pace();
@@ -377,7 +400,7 @@ export class ArchiveUploader {
 
   async #writeManifest(
     { cluster, generation }: Generation,
-    { anchor, time }: CheckpointRoot,
+    { anchor, time, keyFields }: KeyedRoot,
     packs: readonly Pack[],
     { manifest, signal }: Upload,
   ): Promise<ArchivedCheckpoint> {
@@ -389,6 +412,7 @@ export class ArchiveUploader {
       time,
       root: manifest.root,
       checksum: computeChecksum(object, this.#client.ports.hasher),
+      ...keyFields,
     };
     await this.#client.put(manifestKey(checkpoint), object, signal);
     return checkpoint;
@@ -411,7 +435,7 @@ export class ArchiveUploader {
 
   /** Deletes expired objects. A failed deletion does not fail the upload. The next upload deletes the rest. */
   async #sweep(
-    { history, recordKey, sizeOf }: RecordedHistory,
+    { history, supersededKeys, delaysDeletion, sizeOf }: RecordedHistory,
     uploaded: ArchivedCheckpoint,
     { signal, leadMs }: ResolvedUpload,
   ): Promise<void> {
@@ -432,7 +456,9 @@ export class ArchiveUploader {
     const expired = expiredObjects(holdings, retention, { dates, maxGapMs });
     this.listedCheckpoints =
       expired.generations.length > 0 ? null : warmCheckpoints(history.listing.generations);
-    const { bytes, failure } = await sweep(this.#client, history, { ...expired, recordKey }, signal);
+    this.#isSweepOwed = delaysDeletion && expired.generations.length + expired.segments.length > 0;
+    if (delaysDeletion) return;
+    const { bytes, failure } = await sweep(this.#client, history, { ...expired, supersededKeys }, signal);
     if (this.listed !== null) this.listed = { ...this.listed, bytes: this.listed.bytes - bytes };
     this.#setWarning(
       'not deleted',

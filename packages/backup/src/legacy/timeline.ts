@@ -3,8 +3,9 @@
  * can jump over it. Only a pass during which the clock showed that time is certain.
  */
 import { type Entry, EntryKind, payloadOf, readSafeInteger, SmaltiError } from '@smalti/core';
+import { byIndex, type LogPoint } from '../archive/layout.ts';
 import type { Segment } from '../archive/log-layout.ts';
-import { byIndex, type LogPoint } from './claims.ts';
+import { ambiguousTimeError, type StateAtTime } from '../download/history-part.ts';
 
 /** A period counts as stale once the clock has been set forward again by this share of the step by which it was set back. */
 const CORRECTED_SHARE = 0.9;
@@ -46,13 +47,6 @@ interface StalePeriod {
   readonly end: number;
 }
 
-/** The state at a time. */
-export interface StateAtTime {
-  readonly index: number;
-  /** Earlier states at which the clock seems to have jumped over that time. If it was set back by mistake instead, one of them is meant. */
-  readonly skipped: readonly LogPoint[];
-}
-
 /** The dates of one history. */
 export class Timeline {
   readonly #segments: readonly Segment[];
@@ -80,14 +74,7 @@ export class Timeline {
    * @throws SmaltiError `BAD_OPTION` if the time is ambiguous, with the states that it may mean in `details.points`; the errors of `read`.
    */
   async momentAt(time: number): Promise<StateAtTime | null> {
-    const passes: TimeCrossing[] = [];
-    for (const [at, point] of this.#points.entries()) {
-      const next = this.#points[at + 1];
-      // Before the clock was set back, it ran on with the old lead.
-      const end = next === undefined ? Infinity : next.time - Math.min(point.leadMs, next.leadMs);
-      if ((dateOf(point) <= time && time < end) || /* mark: repeats-in-gap */ this.#mayRepeatInGap(at, time))
-        passes.push(await this.#findTimeCrossing(at, time));
-    }
+    const passes = await this.passesOf(time);
     if (!passes.some(({ isKnown }) => isKnown)) return null;
     const possible: TimeCrossing[] = [];
     for (const pass of passes)
@@ -112,9 +99,20 @@ export class Timeline {
       return period === null ? [pass.before] : [pass.before, inCalendar(this.#pointAt(period.start))];
     });
     if (staleSince !== undefined) meant.push(inCalendar(this.#pointAt(staleSince)));
-    const points = [...new Map(meant.map((each) => [each.index, each])).values()].sort(byIndex);
-    const message = `${new Date(time).toISOString()} is ambiguous, because the cluster's clock was set back: select one of the indexes ${points.map(({ index }) => index).join(', ')}`;
-    throw new SmaltiError('BAD_OPTION', message, { details: { points } });
+    throw ambiguousTimeError(time, meant);
+  }
+
+  /** Returns the steps in which the calendar reached a time. The last point counts as one for every later time. */
+  async passesOf(time: number): Promise<TimeCrossing[]> {
+    const passes: TimeCrossing[] = [];
+    for (const [at, point] of this.#points.entries()) {
+      const next = this.#points[at + 1];
+      // Before the clock was set back, it ran on with the old lead.
+      const end = next === undefined ? Infinity : next.time - Math.min(point.leadMs, next.leadMs);
+      if ((dateOf(point) <= time && time < end) || /* mark: repeats-in-gap */ this.#mayRepeatInGap(at, time))
+        passes.push(await this.#findTimeCrossing(at, time));
+    }
+    return passes;
   }
 
   /** Returns true if a clock that was ahead at `time` may have been set back, and have shown it again, in a gap after a position. */

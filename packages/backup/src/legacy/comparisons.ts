@@ -1,9 +1,10 @@
 import { compareBytes, SmaltiError } from '@smalti/core';
 import { type ArchiveClient, forEachConcurrently } from '../archive/archive-client.ts';
 import type { ArchivedCheckpoint } from '../archive/layout.ts';
-import { endsOf, type Segment, type SegmentPath, shortName } from '../archive/log-layout.ts';
+import { type Segment, shortName } from '../archive/log-layout.ts';
 import { readManifestObject } from '../archive/objects.ts';
 import { readSegment } from '../archive/segment.ts';
+import { endsOf, type SegmentPath } from './paths.ts';
 
 /** Only the newest overlaps and gaps are read. By the time of the older ones, checkpoints and records show a fork. */
 const MAX_COMPARISONS = 16;

@@ -1,0 +1,182 @@
+import { SmaltiError } from '@smalti/core';
+import type { Ancestry } from '@smalti/core/internal';
+import type { ArchiveClient } from '../archive/archive-client.ts';
+import type {
+  HistoryKeeper,
+  ListedHistory,
+  PendingCheckpoint,
+  RecordedHistory,
+} from '../upload/history-keeper.ts';
+import {
+  type ArchivedEpoch,
+  answerKey,
+  type EpochListing,
+  encodeLabels,
+  epochKey,
+  listEpochs,
+  listObjects,
+  PLACEHOLDER_BODY,
+} from './epoch-objects.ts';
+import type { Leadership } from './leadership.ts';
+import { findHistories, Line, objectsOf, type Placed } from './lines.ts';
+
+/** A new leader deletes nothing for this long. If it is a copy, the original sees its epoch within a minute, and archives an entry. */
+const DELETE_AFTER_MS = 300_000;
+
+/** Stores the epochs of a leader's log, and compares its line with the other lines in the archive. */
+export class EpochKeeper implements HistoryKeeper {
+  readonly layout = 2;
+  /** The node's latest term as leader. */
+  leadership: Leadership;
+  readonly #client: ArchiveClient;
+  readonly #deleteAfterMs: number;
+  /** The epochs that the archive has, by id. */
+  readonly #archived = new Map<string, ArchivedEpoch>();
+  readonly #answeredProbes = new Set<string>();
+  readonly #reportedLosses = new Set<string | null>();
+  #lastUpdate: { readonly epochKey: string; readonly hasSecondHistory: boolean } | null = null;
+  /** True if an epoch or a probe has disappeared since the last update. A probe is removed after a history was forgotten. */
+  #hasLostKeys = false;
+
+  constructor(client: ArchiveClient, leadership: Leadership, deleteAfterMs = DELETE_AFTER_MS) {
+    this.#client = client;
+    this.leadership = leadership;
+    this.#deleteAfterMs = deleteAfterMs;
+  }
+
+  get delaysDeletion(): boolean {
+    const { announcedAt } = this.leadership;
+    return announcedAt === null || this.#client.ports.clock.now() < announcedAt + this.#deleteAfterMs;
+  }
+
+  /** Returns the line of the applied entry: the log's epochs, continued by the archived ones. It is null if the log has none. */
+  ownLine(ancestry: Ancestry | null = this.leadership.ancestry.current()): Line | null {
+    const last = ancestry?.epochs.at(-1);
+    if (ancestry === null || last === undefined) return null;
+    const known = new Map(this.#archived);
+    for (const epoch of ancestry.epochs) known.set(epoch.id, epoch);
+    return new Line({ epoch: last.id, index: ancestry.index, time: ancestry.time }, known);
+  }
+
+  async listEpochs(signal: AbortSignal): Promise<EpochListing> {
+    // An epoch that is stored during the listing may be absent from it.
+    const lost = new Set([...this.#archived.keys(), ...this.#answeredProbes]);
+    const listing = await listEpochs(this.#client, this.leadership.source.cluster, signal);
+    for (const epoch of listing.epochs) this.#archived.set(epoch.id, epoch);
+    for (const name of [...listing.epochs.map(({ id }) => id), ...listing.probes]) lost.delete(name);
+    for (const name of lost) {
+      this.#archived.delete(name);
+      this.#answeredProbes.delete(name);
+      this.#hasLostKeys = true;
+    }
+    return listing;
+  }
+
+  /** Stores the epochs that the archive lacks, parents first. The caller may then store any object on the returned line. */
+  async storeEpochs(signal: AbortSignal): Promise<Line | null> {
+    const { leadership } = this;
+    const ancestry = leadership.ancestry.current();
+    const line = this.ownLine(ancestry);
+    if (ancestry === null || line === null) return null;
+    const isInTerm = await leadership.isInTerm(ancestry);
+    for (const epoch of ancestry.epochs) {
+      if (this.#archived.has(epoch.id)) continue;
+      const labels = encodeLabels({ host: epoch.host, origin: ancestry.origin });
+      await this.#client.put(epochKey(leadership.source.cluster, epoch), labels, signal);
+      this.#archived.set(epoch.id, epoch);
+    }
+    leadership.ancestry.noteRecorded(line.tip.epoch);
+    if (isInTerm) leadership.announcedAt ??= this.#client.ports.clock.now();
+    return line;
+  }
+
+  /**
+   * Shows other writers and `forget` that this history is alive. If another line continues from the applied entry, this logs an entry,
+   * which the caller must upload. That entry commits only if the other line is a copy, and not this leader's successor.
+   */
+  async answerOthers(signal: AbortSignal): Promise<void> {
+    const { probes } = await this.listEpochs(signal);
+    const line = await this.storeEpochs(signal);
+    if (line === null) return;
+    for (const probe of probes.filter((each) => !this.#answeredProbes.has(each))) {
+      await this.#client.put(answerKey(probe, line.tip), PLACEHOLDER_BODY, signal);
+      this.#answeredProbes.add(probe);
+    }
+    if (this.#otherLines(line).some((other) => other.contains(line.tip)))
+      await this.leadership.propose('appendEntry', signal);
+  }
+
+  async update(
+    pending: PendingCheckpoint,
+    onListed: (history: ListedHistory) => void,
+    signal: AbortSignal,
+  ): Promise<RecordedHistory> {
+    const { cluster, index, leadMs, stateBytes } = pending;
+    const { delaysDeletion } = this;
+    const listing = await listObjects(this.#client, cluster, signal);
+    await this.listEpochs(signal);
+    const line = this.ownLine();
+    const epoch = line?.epochAt(index);
+    if (line === null || epoch === undefined) {
+      const message = `${this.#client.location}: the log does not record the epoch of the checkpoint at index ${index}; the next checkpoint will be uploaded instead`;
+      throw new SmaltiError('ARCHIVE_FAILED', message, { retryable: true });
+    }
+    const others = this.#otherLines(line, objectsOf(listing));
+    const foreign = others.find((other) => !other.contains(line.tip))?.tip;
+    const history: ListedHistory = {
+      listing,
+      foreignTip: foreign === undefined ? null : { index: foreign.index, time: foreign.time ?? 0 },
+      deletableSegments: listing.segments.filter((each) => line.hasExclusively(each, others)),
+      has: (each) => line.contains(each),
+      mayDelete: (each) => line.hasExclusively(each, others),
+    };
+    onListed(history);
+    for (const other of others) if (line.isCutOffFrom(other)) this.#reportLoss(other);
+    await this.storeEpochs(signal);
+    this.#hasLostKeys = false;
+    const storedKey = epochKey(cluster, line.epochs.at(-1) ?? epoch);
+    this.#lastUpdate = { epochKey: storedKey, hasSecondHistory: foreign !== undefined };
+    const newest = others.flatMap(
+      (other) => listing.checkpoints.findLast((each) => other.contains(each) && !line.contains(each)) ?? [],
+    );
+    return {
+      history,
+      keyFields: { epoch: epoch.id, leadMs, stateBytes },
+      supersededKeys: [],
+      foreignStates: newest.map((each) => ({ name: each.root, bytes: each.stateBytes ?? 0 })),
+      delaysDeletion,
+      sizeOf: (each) => each.stateBytes ?? 0,
+    };
+  }
+
+  async isEmptied(signal: AbortSignal): Promise<boolean> {
+    return (
+      this.#lastUpdate !== null &&
+      (this.#hasLostKeys || !(await this.#client.has(this.#lastUpdate.epochKey, signal)))
+    );
+  }
+
+  /** It uses the listing of the last `answerOthers`. */
+  async hasChanged(_signal: AbortSignal, segments: readonly string[]): Promise<boolean> {
+    const line = this.ownLine();
+    if (this.#lastUpdate === null || line === null) return false;
+    const hasSecondHistory =
+      segments.length > 0 || this.#otherLines(line).some((other) => !other.contains(line.tip));
+    return this.#hasLostKeys || (hasSecondHistory && !this.#lastUpdate.hasSecondHistory);
+  }
+
+  /** Returns the histories other than `own`. One that contains `own` belongs to a successor, or to a copy of an idle group. */
+  #otherLines(own: Line, objects: readonly Placed[] = []): Line[] {
+    return findHistories([...this.#archived.values(), ...own.epochs], objects).filter(
+      ({ tip }) => !own.contains(tip),
+    );
+  }
+
+  #reportLoss({ lostEpoch, firstIndex }: Line): void {
+    if (this.#reportedLosses.has(lostEpoch)) return;
+    this.#reportedLosses.add(lostEpoch);
+    this.leadership.source.warn(
+      `the archive has lost epoch ${lostEpoch} of another history, so all backups before index ${firstIndex} are kept; start that history's cluster, or remove the history with smalti forget`,
+    );
+  }
+}

@@ -1,0 +1,207 @@
+import type { ArchiveClient } from '../archive/archive-client.ts';
+import {
+  type ArchivedCheckpoint,
+  byIndex,
+  listGenerations,
+  manifestKey,
+  warmCheckpoints,
+} from '../archive/layout.ts';
+import { listSegments, type Segment } from '../archive/log-layout.ts';
+import { SEGMENT_BYTES } from '../archive/segment.ts';
+import { describeGap, type LogSource, uploadSegment } from '../upload/segment-upload.ts';
+import type { EpochKeeper } from './epoch-keeper.ts';
+import { continuesFrom, joinSegments, type Line } from './lines.ts';
+
+/** Uploads applied entries in layout 2. Its members mean the same as those of `LogUploader`. */
+export class EpochLogUploader {
+  uploadedSegments = 0;
+  uploadedEntryBytes = 0;
+  gap: string | null = null;
+  readonly #client: ArchiveClient;
+  readonly #source: LogSource;
+  readonly #keeper: EpochKeeper;
+  /** The archived checkpoints and segments of the own line that are not in cold storage. The checkpoints are in ascending order. */
+  #checkpoints: readonly ArchivedCheckpoint[] = [];
+  #segments: Segment[] = [];
+  /** The archive has every entry after `from` up to `last`, where the next upload continues. */
+  #run: { readonly from: number; last: number } | null = null;
+  /** The request for a listing, with the checkpoints that serve its first attempt. */
+  #refresh: { listed: readonly ArchivedCheckpoint[] | null } | null = { listed: null };
+  /**
+   * Set if the last listing came before this leader had applied the earlier terms. It then cannot recognize the segments that lie ahead,
+   * and must not upload their entries again.
+   */
+  #earlyListing: { readonly isArchiveAhead: boolean } | null = null;
+
+  constructor(client: ArchiveClient, source: LogSource, keeper: EpochKeeper) {
+    this.#client = client;
+    this.#source = source;
+    this.#keeper = keeper;
+  }
+
+  get restorableIndex(): number | null {
+    return this.#newestStart() === undefined ? null : (this.#run?.last ?? null);
+  }
+
+  refresh(listed: readonly ArchivedCheckpoint[] | null = null): void {
+    this.#refresh = { listed };
+  }
+
+  async upload(signal: AbortSignal): Promise<void> {
+    const { log } = this.#source;
+    try {
+      const { leadership } = this.#keeper;
+      const isInTerm = await leadership.isInTerm({ index: leadership.ancestry.current()?.index ?? 0 });
+      if (isInTerm && this.#earlyListing !== null) this.refresh();
+      await this.#listIfRequested(isInTerm, signal);
+      if (this.#earlyListing?.isArchiveAhead) return;
+      const { commit } = log;
+      for (;;) {
+        const line = await this.#keeper.storeEpochs(signal);
+        if (line === null) return;
+        if (this.#run === null || this.#run.last < this.#baseOf(line)) this.#chooseRun(line, this.#segments);
+        const run = this.#run;
+        const epoch = run && run.last < commit ? line.epochAt(run.last + 1) : undefined;
+        if (run === null || epoch === undefined) return;
+        const read = await log.read(run.last + 1, SEGMENT_BYTES);
+        if (read.length === 0 && run.last >= log.base) return;
+        if (read.length === 0) continue;
+        const next = this.#segments.find(({ first }) => first > run.last);
+        const lastIndex = Math.min(line.lastIndexIn(epoch.id), (next?.first ?? Infinity) - 1);
+        const previous = this.#segments.findLast(({ last }) => last === run.last);
+        const place = {
+          layout: 2,
+          parent: epoch.id,
+          isStart: !previous,
+          previousLeadMs: previous?.leadMs,
+        } as const;
+        const entries = read.slice(0, lastIndex - run.last);
+        const { segment, entryBytes } = await uploadSegment(
+          this.#client,
+          this.#source,
+          entries,
+          place,
+          signal,
+        );
+        this.uploadedSegments += 1;
+        this.uploadedEntryBytes += entryBytes;
+        this.#segments.splice(next === undefined ? Infinity : this.#segments.indexOf(next), 0, segment);
+        run.last = next === undefined ? segment.last : reachFrom(segment.last, this.#segments);
+      }
+    } finally {
+      if (this.restorableIndex !== null) this.gap = null;
+    }
+  }
+
+  /** Also answers copies and probes. The result has the segments at the log's end that belong to another history. */
+  async check(signal: AbortSignal): Promise<readonly string[]> {
+    await this.#keeper.answerOthers(signal);
+    await this.upload(signal);
+    if (this.#run === null) return [];
+    const start = this.#newestStart();
+    const [from, last] = [start?.index ?? this.#run.from, this.#run.last];
+    const listed = await listSegments(this.#client, 2, this.#source.cluster, signal, [from + 1, last + 1]);
+    const line = this.#keeper.ownLine();
+    if (line === null) return [];
+    const isWhole =
+      reachFrom(
+        from,
+        listed.filter((each) => line.contains(each) && !each.isCold),
+      ) >= last &&
+      (start === undefined || (await this.#client.has(manifestKey(start), signal)));
+    if (!isWhole) {
+      this.refresh();
+      await this.upload(signal);
+    }
+    // A segment beyond the applied entry may be a successor's.
+    return listed
+      .filter(
+        (each) => each.first <= line.tip.index && each.parent !== line.tip.epoch && !line.contains(each),
+      )
+      .map(({ id }) => id);
+  }
+
+  async #listIfRequested(isInTerm: boolean, signal: AbortSignal): Promise<void> {
+    const [client, { cluster }, request] = [this.#client, this.#source, this.#refresh];
+    if (request === null) return;
+    const { listed } = request;
+    request.listed = null;
+    const checkpoints = listed ?? warmCheckpoints(await listGenerations(client, 2, cluster, signal));
+    const segments = await listSegments(client, 2, cluster, signal);
+    const line = this.#keeper.ownLine();
+    if (line === null) return;
+    const own = segments.filter((each) => line.contains(each));
+    const earlier = this.#segments;
+    this.#checkpoints = checkpoints.filter((each) => line.contains(each)).sort(byIndex);
+    this.#segments = own.filter(({ isCold }) => !isCold);
+    const next = line.tip.index + 1;
+    const isArchiveAhead = segments.some(
+      ({ first, last, parent }) => first === next || (parent === line.tip.epoch && last >= next),
+    );
+    this.#earlyListing = isInTerm ? null : { isArchiveAhead };
+    this.#chooseRun(line, [...earlier, ...own]);
+    if (this.#refresh === request) this.#refresh = null;
+  }
+
+  /**
+   * Continues from an archived checkpoint if the log allows it, because those entries can be restored at once. Otherwise it continues from
+   * a local one.
+   * @param known the segments that the archive has or once had.
+   */
+  #chooseRun(line: Line, known: readonly Segment[]): void {
+    const base = this.#baseOf(line);
+    const runs = joinSegments(this.#segments);
+    const runFrom = (from: number) => ({
+      from,
+      last: runs.find((run) => continuesFrom(run, from))?.at(-1)?.last ?? from,
+    });
+    const end = known.reduce((max, { last }) => Math.max(max, last), this.#run?.last ?? 0);
+    // Retention may have deleted the log before the last checkpoint that the uploads have passed.
+    const passed = this.#checkpoints.findLastIndex(({ index }) => index <= end);
+    const archived = this.#checkpoints.slice(Math.max(0, passed)).map(({ index }) => runFrom(index));
+    const local = this.#source
+      .checkpoints()
+      .filter(({ anchor }) => anchor.index >= base && line.epochAt(anchor.index) !== undefined)
+      .map(({ anchor }) => runFrom(anchor.index));
+    const run =
+      archived.find(({ last }) => last >= base) ?? local.findLast(({ from }) => from <= end) ?? local[0];
+    if (run === undefined) {
+      this.#run = null;
+      return;
+    }
+    const reached = archived[0]?.last ?? runs.at(-1)?.at(-1)?.last ?? run.from;
+    // Without an archived checkpoint, the log goes on from its end, because the upload of an earlier one may be running.
+    this.#run =
+      reached >= base && reached < run.from
+        ? { from: (runs.at(-1)?.[0]?.first ?? 1) - 1, last: reached }
+        : run;
+    const lostAfter = (index: number) => known.find(({ first, last }) => first <= index + 1 && index < last);
+    if (this.#run.from > reached && this.gap === null && end > 0) {
+      const lost = lostAfter(reached);
+      this.gap = lost
+        ? describeGap('lost', reached + 1, lost.last)
+        : describeGap('compacted', reached + 1, run.from);
+      this.#source.warn(this.gap);
+    } else if (archived.includes(run) && lostAfter(run.last) !== undefined)
+      this.#source.warn(`the archive has lost log entries after ${run.last}: uploading them again`);
+  }
+
+  /** Returns the last index that cannot be uploaded, because its entry is compacted or its epoch is unknown. */
+  #baseOf(line: Line): number {
+    return Math.max(this.#source.log.base, line.firstIndex - 1);
+  }
+
+  /** Returns the newest archived checkpoint from which a restore reaches the end of the run. */
+  #newestStart(): ArchivedCheckpoint | undefined {
+    const run = this.#run;
+    return this.#checkpoints.findLast(({ index }) => run !== null && run.from <= index && index <= run.last);
+  }
+}
+
+/** Returns the last entry to which the segments lead from `index` without a gap. They must be in ascending order of their first index. */
+function reachFrom(index: number, segments: readonly Segment[]): number {
+  return segments.reduce(
+    (reach, { first, last }) => (first <= reach + 1 ? Math.max(reach, last) : reach),
+    index,
+  );
+}

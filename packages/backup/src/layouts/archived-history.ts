@@ -1,0 +1,289 @@
+import { type ClusterId, type Entry, SmaltiError } from '@smalti/core';
+import { type ClusterOrigin, type EpochLabels, readLabels } from '../ancestry/epoch-objects.ts';
+import { type ArchiveClient, forEachConcurrently } from '../archive/archive-client.ts';
+import {
+  type ArchivedCheckpoint,
+  byIndex,
+  type LogPoint,
+  layoutOf,
+  listCheckpoints,
+} from '../archive/layout.ts';
+import { endOf, parseSegments, type Segment } from '../archive/log-layout.ts';
+import { readManifestObject } from '../archive/objects.ts';
+import {
+  endOfParts,
+  type HistoryPart,
+  lastGroupTimeOf,
+  mergeSpans,
+  type RestorableRange,
+  restorableSpans,
+} from '../download/history-part.ts';
+import { RestorePoint, readInOrder } from '../download/restore-point.ts';
+import { UsablePacks } from '../download/usable-packs.ts';
+import { isSizeDrop } from '../upload/retention.ts';
+import { findStateAt, type JoinedHistory, partsOf, surveyCluster } from './reader.ts';
+
+/** The state to restore: the one after an entry, or the one at a calendar time. Null selects the newest. */
+export type RestoreTarget = { readonly index: number } | { readonly time: number } | null;
+
+/** Consecutive entries. The calendar time of each is its stamp minus `leadMs`. */
+export interface DatedEntries {
+  readonly entries: readonly Entry[];
+  readonly leadMs: number;
+}
+
+/** One history of a cluster in an archive. There are several if data directories were copied or rolled back. */
+export class ArchivedHistory {
+  /** Eight hex digits that select this history. */
+  readonly name: string;
+  /** The host of the last leader that wrote this history, or null if the archive does not record it. */
+  readonly host: string | null;
+  /** The state from which the cluster was restored or recovered, or null if the archive records none. */
+  readonly origin: ClusterOrigin | null;
+  /** The last index that this history shares with the one that it left, and the calendar time of its next entry. Null if it left none. */
+  readonly branchedAt: LogPoint | null;
+  /** The history that an older release has continued in layout 1 after the switch to layout 2, or null. */
+  readonly lateOld: ArchivedHistory | null;
+  /** In ascending order of log index and then of generation. */
+  readonly checkpoints: readonly ArchivedCheckpoint[];
+  readonly #client: ArchiveClient;
+  readonly #joined: JoinedHistory;
+  readonly #parts: readonly HistoryPart[];
+  /** In ascending order of their first index. They can overlap. */
+  readonly #segments: readonly Segment[];
+  /** The cluster's segments that belong to no history with a checkpoint. */
+  readonly #orphans: readonly Segment[];
+
+  private constructor(
+    client: ArchiveClient,
+    joined: JoinedHistory,
+    orphans: readonly Segment[],
+    labels: EpochLabels | null,
+  ) {
+    const { current, old, late } = joined;
+    this.#client = client;
+    this.#joined = joined;
+    this.#orphans = orphans;
+    this.#parts = partsOf(joined);
+    this.#segments = this.#parts.flatMap(({ segments }) => segments).sort((a, b) => a.first - b.first);
+    this.checkpoints = this.#parts.flatMap(({ checkpoints }) => checkpoints).sort(byIndex);
+    this.name = (current ?? old)?.name ?? '';
+    this.host = labels?.host || null;
+    this.origin = labels?.origin ?? null;
+    this.branchedAt = current?.branchedAt ?? null;
+    this.lateOld = late === undefined ? null : new ArchivedHistory(client, { old: late }, orphans, null);
+  }
+
+  /**
+   * Lists the histories of a cluster that have a checkpoint, the one with the highest index first.
+   * @throws SmaltiError `ARCHIVE_FAILED`.
+   */
+  static async list(
+    client: ArchiveClient,
+    cluster: ClusterId,
+    signal: AbortSignal,
+  ): Promise<ArchivedHistory[]> {
+    const { histories, orphans } = await surveyCluster(client, cluster, signal);
+    const listed: ArchivedHistory[] = [];
+    for (const each of histories) {
+      const labels = await readLabels(client, cluster, each.current?.line.epochs ?? [], signal);
+      listed.push(new ArchivedHistory(client, each, orphans, labels));
+    }
+    return listed;
+  }
+
+  /**
+   * Returns the newest archived entry that is later than `end`, and whose history has no checkpoint. Returns null if there is none.
+   * @param scope with `archive`, the logs of clusters without a checkpoint count too.
+   * @throws SmaltiError `ARCHIVE_FAILED`.
+   */
+  async newerLogWithoutCheckpoint(
+    scope: 'cluster' | 'archive',
+    signal: AbortSignal,
+  ): Promise<(LogPoint & { readonly cluster: ClusterId }) | null> {
+    const client = this.#client;
+    const logs = [this.#orphans];
+    if (scope === 'archive') {
+      const restorable = new Set((await listCheckpoints(client, signal)).map(({ cluster }) => cluster));
+      for (const prefix of ['log/', 'v2/'])
+        logs.push(
+          parseSegments(await client.list(prefix, signal)).filter(({ cluster }) => !restorable.has(cluster)),
+        );
+    }
+    // Indexes do not compare across histories: a cluster that was rolled back has newer entries at lower ones.
+    const ends = logs.flat().map((each) => ({ ...endOf(each), cluster: each.cluster }));
+    const newest = ends.sort((a, b) => a.time - b.time).at(-1);
+    return newest !== undefined && newest.time > this.end.time ? newest : null;
+  }
+
+  /** Returns true if `name` selects this history. A name stays valid while the cluster goes on writing. */
+  isNamed(name: string): boolean {
+    const { current, old, late } = this.#joined;
+    return current?.isNamed(name) === true || (late === undefined && old?.isNamed(name) === true);
+  }
+
+  /** The last archived entry or checkpoint. It cannot be restored if entries before it are missing. */
+  get end(): LogPoint {
+    return endOfParts(this.#parts);
+  }
+
+  /** The group time of `end`. */
+  get lastGroupTime(): number {
+    return Math.max(...this.#parts.map(lastGroupTimeOf));
+  }
+
+  /** Returns true if a segment after `index` was lost. The entries after a checkpoint whose upload never finished do not count. */
+  hasLostSegmentAfter(index: number): boolean {
+    return this.#parts.some((part) => part.hasLostSegmentAfter(index));
+  }
+
+  /** Returns the index and the calendar time of a checkpoint. */
+  pointOf(checkpoint: ArchivedCheckpoint): LogPoint {
+    return (
+      this.#partOf(checkpoint)?.pointOf(checkpoint) ?? { index: checkpoint.index, time: checkpoint.time }
+    );
+  }
+
+  /** Reads the manifests, and returns the size of each checkpoint that needs no object that is lost or in cold storage. */
+  async wholeCheckpoints(signal: AbortSignal): Promise<ReadonlyMap<ArchivedCheckpoint, number>> {
+    const sizes = new Map<ArchivedCheckpoint, number>();
+    const lackingPacks = new Map<ArchivedCheckpoint, number>();
+    const generationOf = (checkpoint: ArchivedCheckpoint) =>
+      this.#partOf(checkpoint)?.generations.find(({ generation }) => generation === checkpoint.generation);
+    await forEachConcurrently(this.checkpoints, async (checkpoint) => {
+      const listed = generationOf(checkpoint);
+      const object = await readManifestObject(this.#client, checkpoint, signal).catch((error) => {
+        if (!(error instanceof SmaltiError) || error.retryable) throw error;
+        return null;
+      });
+      const isReadable = (id: string) =>
+        listed?.packs.has(id) && listed.indexes.has(id) && !listed.cold.has(id);
+      if (object?.packs.every(isReadable)) sizes.set(checkpoint, object.manifest.bytes);
+      else if (object !== null) lackingPacks.set(checkpoint, object.manifest.bytes);
+    });
+    for (const listed of this.#parts.flatMap(({ generations }) => generations)) {
+      const usable = new UsablePacks(this.#client, listed, signal);
+      for (const [checkpoint, bytes] of lackingPacks) {
+        if (generationOf(checkpoint) === listed && (await usable.hasTree(checkpoint.root)))
+          sizes.set(checkpoint, bytes);
+      }
+    }
+    return sizes;
+  }
+
+  /** Returns the pairs of consecutive checkpoints of which the second has lost a quarter of the size or more. */
+  drops(
+    sizes: ReadonlyMap<ArchivedCheckpoint, number>,
+  ): (readonly [ArchivedCheckpoint, ArchivedCheckpoint])[] {
+    const sized = this.checkpoints.filter((each) => sizes.has(each));
+    return sized.flatMap((after, i) => {
+      const before = sized[i - 1];
+      return before && isSizeDrop(sizes.get(before) ?? 0, sizes.get(after) ?? 0)
+        ? [[before, after] as const]
+        : [];
+    });
+  }
+
+  /**
+   * Reads the archived entries after the first checkpoint, once each and in ascending order. It skips segments in cold storage.
+   * @param damaged receives the error of each segment that is missing or corrupt, or that the store refuses to return.
+   * @throws SmaltiError `ARCHIVE_FAILED`.
+   */
+  async *log(signal: AbortSignal, damaged: (error: SmaltiError) => void): AsyncGenerator<DatedEntries, void> {
+    let last = this.checkpoints[0]?.index ?? 0;
+    const segments = this.#segments.filter((each) => each.last > last && !each.isCold);
+    for await (const { segment, result } of readInOrder(this.#client, segments, signal)) {
+      if (result.status === 'fulfilled') {
+        yield { entries: result.value.filter(({ index }) => index > last), leadMs: segment.leadMs };
+        last = Math.max(last, segment.last);
+      } else if (result.reason instanceof SmaltiError && !result.reason.retryable) damaged(result.reason);
+      else throw result.reason;
+    }
+  }
+
+  /** Returns the ranges that can be restored from these checkpoints without cold storage, in ascending order. */
+  ranges(checkpoints = this.checkpoints): RestorableRange[] {
+    return mergeSpans(this.#restorableSpans(checkpoints, 'warm'));
+  }
+
+  /**
+   * Finds the way to a state from one of these checkpoints. Returns null if the state lies in no range.
+   * @throws SmaltiError `ARCHIVE_FAILED`, `STORAGE_CORRUPT`; `BAD_OPTION` if the cluster's clock was set back, and a time may mean each of
+   * the states in `details.points`.
+   */
+  async find(
+    target: RestoreTarget,
+    signal: AbortSignal,
+    checkpoints = this.checkpoints,
+  ): Promise<RestorePoint | null> {
+    const stretches = this.#restorableSpans(checkpoints, 'any').sort((a, b) => byIndex(b.to, a.to));
+    const wanted = target ?? stretches[0]?.to;
+    const moment =
+      wanted &&
+      ('index' in wanted
+        ? { ...wanted, skipped: [] }
+        : await findStateAt(this.#client, this.#joined, wanted.time, signal));
+    if (moment == null) return null;
+    const { index } = moment;
+    const candidates = stretches
+      .filter(({ from, to }) => from.index <= index && index <= to.index)
+      .map(({ checkpoints, segments }) => ({
+        start: checkpoints.findLast((each) => each.index <= index),
+        segments,
+      }));
+    // Of two copies of a checkpoint, the one in the higher generation comes last.
+    const order = (start?: ArchivedCheckpoint): number =>
+      this.checkpoints.indexOf(start as ArchivedCheckpoint);
+    const best = candidates.sort((a, b) => order(a.start) - order(b.start)).at(-1);
+    if (best?.start === undefined) return null;
+    const { start } = best;
+    const later = best.segments.filter(({ last }) => last > start.index);
+    const segments = later.filter((_, i) => (later[i - 1]?.last ?? start.index) < index);
+    const skips = this.#segments.filter(({ hasSkip, last }) => hasSkip && last > start.index);
+    const point = new RestorePoint(this.#client, start, this.pointOf(start), index, segments, skips);
+    point.skipped = moment.skipped;
+    return point;
+  }
+
+  #partOf(checkpoint: ArchivedCheckpoint): HistoryPart | undefined {
+    return layoutOf(checkpoint) === 1 ? this.#joined.old : this.#joined.current;
+  }
+
+  /** A span lies in one layout, so that new objects never need old ones. */
+  #restorableSpans(checkpoints: readonly ArchivedCheckpoint[], storage: 'warm' | 'any') {
+    return this.#parts.flatMap((part) =>
+      restorableSpans(
+        part,
+        checkpoints.filter((each) => this.#partOf(each) === part),
+        storage,
+      ),
+    );
+  }
+}
+
+/** A cluster in an archive, and the calendar time of its last archived entry or checkpoint. */
+export interface ArchivedCluster {
+  readonly cluster: ClusterId;
+  readonly time: number;
+  /** The host that last wrote each history. This field and `origin` are absent if the archive does not record them. */
+  readonly hosts?: readonly string[];
+  /** The state from which the cluster was restored or recovered, or null. */
+  readonly origin?: ClusterOrigin | null;
+}
+
+/**
+ * Lists the clusters that have a checkpoint, the one with the newest backup last. Checkpoints alone would not show that order, because a
+ * restored cluster begins with an old one.
+ * @throws SmaltiError `ARCHIVE_FAILED`, `STORAGE_VERSION`.
+ */
+export async function listClusters(client: ArchiveClient, signal: AbortSignal): Promise<ArchivedCluster[]> {
+  const clusters: ArchivedCluster[] = [];
+  for (const cluster of new Set((await listCheckpoints(client, signal)).map((each) => each.cluster))) {
+    const histories = await ArchivedHistory.list(client, cluster, signal);
+    const time = Math.max(0, ...histories.flatMap(({ end, lateOld }) => [end.time, lateOld?.end.time ?? 0]));
+    const hosts = [...new Set(histories.flatMap(({ host }) => host ?? []))];
+    const origin = histories.find((each) => each.origin !== null)?.origin ?? null;
+    clusters.push({ cluster, time, ...((hosts.length > 0 || origin !== null) && { hosts, origin }) });
+  }
+  return clusters.sort((a, b) => a.time - b.time);
+}

@@ -1,0 +1,135 @@
+import type { Manifest } from '@smalti/core';
+import type { EpochKeeper } from '../ancestry/epoch-keeper.ts';
+import {
+  bridgeKey,
+  endKey,
+  listObjects,
+  PLACEHOLDER_BODY,
+  type Position,
+} from '../ancestry/epoch-objects.ts';
+import type { Leadership } from '../ancestry/leadership.ts';
+import type { ArchiveClient } from '../archive/archive-client.ts';
+import { type ArchivedCheckpoint, manifestKey } from '../archive/layout.ts';
+import { shortName } from '../archive/log-layout.ts';
+import { CheckpointDownload } from '../download/checkpoint-download.ts';
+import { listOldObjects } from './location.ts';
+import { surveyCluster } from './reader.ts';
+
+/** How often a leader lists both layouts while old objects remain after their retention period. */
+const SURVEY_EVERY_MS = 3_600_000;
+
+/**
+ * Tracks the move of a history from layout 1 to layout 2. The old log goes on until a new checkpoint is verified, and the new log follows
+ * it. Only the end is recorded, so the next leader repeats an unfinished handover.
+ */
+export class Handover {
+  /** True while the log must also be uploaded in layout 1. */
+  writesOldLog = false;
+  /** True until a checkpoint of layout 2 has been read back. */
+  needsCheckpoint = false;
+  readonly #client: ArchiveClient;
+  readonly #keeper: EpochKeeper;
+  readonly #leadership: Leadership;
+  /** The commit index when the old log stopped, until the archive records that. */
+  #stoppedAt: number | null = null;
+  /** The calendar time of the recorded end, while old objects may remain. */
+  #endedAt: number | null = null;
+  #nextSurveyAt = 0;
+  /** The key of a manifest that `smalti forget --old-layout` would delete. */
+  #expiredKey: string | null = null;
+
+  constructor(client: ArchiveClient, keeper: EpochKeeper, leadership: Leadership) {
+    this.#client = client;
+    this.#keeper = keeper;
+    this.#leadership = leadership;
+  }
+
+  get mayForgetOld(): boolean {
+    return this.#expiredKey !== null;
+  }
+
+  /** Finds out from the archive whether a handover is needed. */
+  async inspect(signal: AbortSignal): Promise<void> {
+    const [client, { cluster }] = [this.#client, this.#leadership.source];
+    if ((await listOldObjects(client, cluster, signal)).length === 0) return;
+    const { checkpoints, bridges, ends } = await listObjects(client, cluster, signal);
+    const line = this.#keeper.ownLine();
+    const end = ends.findLast((each) => line?.contains(each));
+    if (end !== undefined) return this.#noteEnd(end);
+    // A history that has a checkpoint but no bridge began in layout 2, so the old objects are not its past.
+    this.needsCheckpoint =
+      bridges.some((each) => line?.contains(each)) || !checkpoints.some((each) => line?.contains(each));
+    this.writesOldLog = this.needsCheckpoint;
+  }
+
+  /** Call it after an upload of the old log. Later checkpoints get a bridge too, because after a gap that log names only those. */
+  async storeBridges(manifest: Manifest, signal: AbortSignal): Promise<void> {
+    const { source } = this.#leadership;
+    const later = source.checkpoints().filter(({ anchor }) => anchor.index > manifest.anchor.index);
+    const line = await this.#keeper.storeEpochs(signal);
+    for (const each of [manifest, ...later]) {
+      const { index } = each.anchor;
+      const epoch = line?.epochAt(index)?.id;
+      if (epoch !== undefined)
+        await this.#client.put(
+          bridgeKey(source.cluster, { epoch, index }, shortName(each)),
+          PLACEHOLDER_BODY,
+          signal,
+        );
+    }
+  }
+
+  async verify(checkpoint: ArchivedCheckpoint, signal: AbortSignal): Promise<void> {
+    await (await CheckpointDownload.open(this.#client, checkpoint, signal)).verify();
+    this.needsCheckpoint = false;
+  }
+
+  /**
+   * Stops the old log once layout 2 can replace it, and records the end once layout 2 has all its entries. No upload of the old log may be running.
+   * @param restorableIndex the last entry that a restore from layout 2 reaches.
+   */
+  async advance(restorableIndex: number | null, signal: AbortSignal): Promise<void> {
+    const { source } = this.#leadership;
+    if (this.needsCheckpoint || restorableIndex === null) return;
+    if (this.writesOldLog && (await this.#leadership.isInTerm({ index: restorableIndex })))
+      [this.writesOldLog, this.#stoppedAt] = [false, source.log.commit];
+    if (this.#stoppedAt === null || restorableIndex < this.#stoppedAt) return;
+    const line = await this.#keeper.storeEpochs(signal);
+    if (line === null) return;
+    const end = line.tip as Required<Position>;
+    await this.#client.put(endKey(source.cluster, end), PLACEHOLDER_BODY, signal);
+    this.#stoppedAt = null;
+    this.#noteEnd(end);
+  }
+
+  /** Updates `mayForgetOld`. The end must be older than `retentionMs` by this node's clock and by the store's. */
+  async checkOldObjects(retentionMs: number, signal: AbortSignal): Promise<void> {
+    const client = this.#client;
+    const { clock } = client.ports;
+    if (this.#expiredKey !== null && !(await client.has(this.#expiredKey, signal))) this.#expiredKey = null;
+    if (
+      this.#endedAt === null ||
+      clock.wallNow() - this.#endedAt < retentionMs ||
+      clock.now() < this.#nextSurveyAt
+    )
+      return;
+    const { old } = await surveyCluster(client, this.#leadership.source.cluster, signal);
+    this.#nextSurveyAt = clock.now() + SURVEY_EVERY_MS;
+    const line = this.#keeper.ownLine();
+    const past = old.filter(({ heirs }) => heirs.some((each) => line?.contains(each.line.tip)));
+    const own = past[0]?.heirs.find((each) => line?.contains(each.line.tip));
+    const endStoredAt = own?.ends.at(-1)?.storedAt;
+    const uploadTimes = own?.generations.flatMap(({ storedAt }) => [...storedAt.values()]) ?? [];
+    const isExpired =
+      endStoredAt === undefined ||
+      [endStoredAt, ...uploadTimes].some((time) => time - endStoredAt >= retentionMs);
+    const newest = past[0]?.history.checkpoints.at(-1);
+    this.#expiredKey =
+      newest && isExpired && past.every(({ hasEnded }) => hasEnded) ? manifestKey(newest) : null;
+    if (old.length === 0) this.#endedAt = null;
+  }
+
+  #noteEnd({ index, time }: Required<Position>): void {
+    this.#endedAt = time - (this.#keeper.ownLine()?.epochAt(index)?.leadMs ?? 0);
+  }
+}

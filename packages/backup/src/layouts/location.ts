@@ -1,0 +1,75 @@
+/* One key of layout 2 makes the releases up to 0.6.0 refuse a whole location. So a cluster does not switch while others may need them. */
+import { type ArchiveObject, type ClusterId, SmaltiError } from '@smalti/core';
+import type { ArchiveClient } from '../archive/archive-client.ts';
+import { endOfParts, lastGroupTimeOf } from '../download/history-part.ts';
+import type { LogSource } from '../upload/segment-upload.ts';
+import { surveyCluster } from './reader.ts';
+
+const CLUSTER_FOLDER_PATTERN = /^(v1|v2|log)\/([0-9a-f]{32})\//;
+/** A writer of layout 1 counts as running for at least this long after its last object. */
+export const MIN_ACTIVE_MS: number = 25 * 3_600_000;
+
+export async function listOldObjects(
+  client: ArchiveClient,
+  cluster: ClusterId,
+  signal: AbortSignal,
+): Promise<ArchiveObject[]> {
+  return [
+    ...(await client.list(`v1/${cluster}/`, signal)),
+    ...(await client.list(`log/${cluster}/`, signal)),
+  ];
+}
+
+/**
+ * Describes another writer that may still use layout 1 in this location. Returns null if the location is open to layout 2.
+ * @param everyMs the longest time between two uploads of a running cluster.
+ */
+export async function findOtherWriter(
+  client: ArchiveClient,
+  source: LogSource,
+  everyMs: number,
+  signal: AbortSignal,
+): Promise<string | null> {
+  let objects: ArchiveObject[];
+  try {
+    objects = [...(await client.list('v', signal)), ...(await client.list('log/', signal))];
+  } catch (error) {
+    if (!(error instanceof SmaltiError) || error.retryable) throw error;
+    // Credentials that cover only this cluster's folders must not stop its backups. Any other refusal fails here too.
+    await listOldObjects(client, source.cluster, signal);
+    return `other clusters may use this location, which cannot be listed (${error.message})`;
+  }
+  const storedAt = new Map<string, number>();
+  for (const object of objects) {
+    const [, folder, cluster] = CLUSTER_FOLDER_PATTERN.exec(object.key) ?? [];
+    if (folder === 'v2') return null;
+    if (cluster !== undefined)
+      storedAt.set(cluster, Math.max(storedAt.get(cluster) ?? 0, object.storedAt ?? 0));
+  }
+  // Without timestamps, or without objects of its own, this cluster counts every other one as active.
+  const activeMs = Math.max(MIN_ACTIVE_MS, 2 * everyMs);
+  const since = (storedAt.get(source.cluster) ?? 0) - activeMs;
+  const [other] = [...storedAt].find(([cluster, time]) => cluster !== source.cluster && time >= since) ?? [];
+  if (other !== undefined) return `cluster ${other} also uses this location`;
+  const hasCopy = storedAt.has(source.cluster) && (await hasActiveCopy(client, source, activeMs, signal));
+  return hasCopy ? 'a copy of this cluster also uses this location' : null;
+}
+
+/** Returns true if layout 1 has a recent history that is not this node's, as when an upgrade is rehearsed on a copy of a volume. */
+async function hasActiveCopy(
+  client: ArchiveClient,
+  { cluster, log }: LogSource,
+  activeMs: number,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { old } = await surveyCluster(client, cluster, signal);
+  const since = client.ports.clock.wallNow() - activeMs;
+  const [recent, second] = old
+    .map(({ history }) => history)
+    .filter((each) => endOfParts([each]).time >= since);
+  if (recent === undefined || second !== undefined) return second !== undefined;
+  const [{ index }, time] = [endOfParts([recent]), lastGroupTimeOf(recent)];
+  const [entry] = await log.read(Math.max(index, log.base + 1), 1);
+  if (entry === undefined) return index > log.commit;
+  return entry.index === index ? entry.stamp !== time : entry.stamp < time;
+}

@@ -1,0 +1,117 @@
+import type { ClusterId } from '@smalti/core';
+import { type ArchiveClient, forEachConcurrently } from '../archive/archive-client.ts';
+import { byIndex } from '../archive/layout.ts';
+import { shortName } from '../archive/log-layout.ts';
+import { readManifestObject } from '../archive/objects.ts';
+import { CheckpointUploader, type UploaderOptions } from '../upload/checkpoint-uploader.ts';
+import type {
+  HistoryKeeper,
+  ListedHistory,
+  PendingCheckpoint,
+  RecordedHistory,
+} from '../upload/history-keeper.ts';
+import { listCluster, pointOf } from './claims.ts';
+import { encodeRecord, listRecordKeys } from './history-record.ts';
+import { OwnHistory } from './own-history.ts';
+
+/** A record keeps this many checkpoints without a manifest. A deposed leader may still write one, and only a record can date it. */
+const MAX_UNLISTED_CHECKPOINTS = 8;
+
+/**
+ * Uploads checkpoints to an archive, sending only the chunks that the newest generation lacks, and applies the retention policy. It
+ * needs no lock and no proof of leadership: several uploaders may use one archive at once. Each uploader runs one upload at a time.
+ * It writes layout 1, which releases from 0.3.0 on can read.
+ */
+export class ArchiveUploader extends CheckpointUploader {
+  constructor(client: ArchiveClient, options: UploaderOptions = {}) {
+    super(client, new RecordKeeper(client), options);
+  }
+}
+
+/** Keeps the record of an uploader's history up to date, and notices when the archive's records change. */
+class RecordKeeper implements HistoryKeeper {
+  readonly layout = 1;
+  readonly delaysDeletion = false;
+  readonly #client: ArchiveClient;
+  #lastHistory: {
+    readonly cluster: ClusterId;
+    readonly history: OwnHistory;
+    readonly recordKey: string;
+  } | null = null;
+
+  constructor(client: ArchiveClient) {
+    this.#client = client;
+  }
+
+  /** Lists the archive, finds the history of `pending` in it, and writes that history's record unless the archive has it. */
+  async update(
+    pending: PendingCheckpoint,
+    onListed: (history: ListedHistory) => void,
+    signal: AbortSignal,
+  ): Promise<RecordedHistory> {
+    const { cluster, leadMs, stateBytes, evidence } = pending;
+    const uploaded = { ...pointOf(pending), leadMs, bytes: stateBytes };
+    const client = this.#client;
+    const listing = await listCluster(client, cluster, signal, this.#lastHistory?.history.listing);
+    const history = await OwnHistory.of(listing, uploaded, evidence, signal);
+    onListed(history);
+    const recorded = listing.records.flatMap(({ checkpoints }) => checkpoints);
+    const known = new Map([uploaded, ...recorded].map((each) => [each.name, each]));
+    const own = new Map(
+      listing.checkpoints.filter((each) => history.has(each)).map((each) => [shortName(each), each]),
+    );
+    await forEachConcurrently(own, async ([name, checkpoint]) => {
+      if (known.has(name)) return;
+      // Release 0.3.0 has uploaded this checkpoint. Its size only guides retention, so an unreadable manifest is no reason to fail.
+      const object = await readManifestObject(client, checkpoint, signal).catch(() => null);
+      known.set(name, { ...pointOf(checkpoint), leadMs: 0, bytes: object?.manifest.bytes ?? 0 });
+    });
+    const adopted = history.adopted.flatMap(({ record }) => record?.checkpoints ?? []).sort(byIndex);
+    const unlisted = [...new Set(adopted.map(({ name }) => name))]
+      .filter((name) => !own.has(name) && name !== uploaded.name)
+      .slice(-MAX_UNLISTED_CHECKPOINTS);
+    const checkpoints = [...known.values()]
+      .filter(
+        ({ name }) =>
+          own.has(name) || name === uploaded.name || /* mark: late-manifest */ unlisted.includes(name),
+      )
+      .sort(byIndex);
+    const { key, object } = encodeRecord(
+      cluster,
+      { checkpoints, foreign: history.foreignNames },
+      client.ports.hasher,
+    );
+    if (!listing.records.some((each) => each.key === key)) await client.put(key, object, signal);
+    this.#lastHistory = { cluster, history, recordKey: key };
+    return {
+      history,
+      keyFields: {},
+      supersededKeys: history.adopted.flatMap(({ record }) =>
+        record && record.key < key ? [record.key] : [],
+      ),
+      foreignStates: history.foreign.flatMap(({ record }) => record?.checkpoints.slice(-1) ?? []),
+      delaysDeletion: false,
+      sizeOf: (each) => known.get(shortName(each))?.bytes ?? 0,
+    };
+  }
+
+  /** Returns true if the last record is gone. It costs one small read. */
+  async isEmptied(signal: AbortSignal): Promise<boolean> {
+    return this.#lastHistory !== null && !(await this.#client.has(this.#lastHistory.recordKey, signal));
+  }
+
+  /**
+   * Returns true if the last record is gone, or an unknown writer has added a record or one of `segments`. It costs one short listing.
+   * @param segments the ids of archived segments that the caller has not written.
+   */
+  async hasChanged(signal: AbortSignal, segments: readonly string[]): Promise<boolean> {
+    if (this.#lastHistory === null) return false;
+    const { cluster, history, recordKey } = this.#lastHistory;
+    const { listing, foreign } = history;
+    const keys = await listRecordKeys(this.#client, cluster, signal);
+    const known = new Set([recordKey, ...listing.recordKeys, ...listing.segments.map(({ id }) => id)]);
+    const hasNews = [...keys, ...segments].some((name) => !known.has(name));
+    // A second writer that is already known adds objects all the time.
+    return !keys.includes(recordKey) || (foreign.length === 0 && hasNews);
+  }
+}
