@@ -75,20 +75,20 @@ export async function runRestore(
     try {
       restored = await withProgress('restoring', json ? null : output, (progress) =>
         source instanceof ArchiveSource
-          ? source.read(async ({ download, point, lastGroupTime }) => {
+          ? source.read(async ({ download, point, history, lastGroupTime }) => {
               if (lastGroupTime > Date.now() + CLOCK_TOLERANCE_MS)
                 output.error(fencingTokenWarning(lastGroupTime));
               const target = await begin(download.root, point);
               const all = download.bytes + point.logBytes;
               await download.restore(target, (done) => progress(done, all));
-              await writeLog({ ...settings, file: name }, target, (done) =>
+              await writeLog({ ...settings, file: name }, target, history, (done) =>
                 progress(download.bytes + done, all),
               );
               return target;
             })
           : restoreBackup(source, { hasher: nodeHasher, progress, begin }),
       );
-      if (source instanceof BackupFile) await writeLog(settings, restored, () => {});
+      if (source instanceof BackupFile) await writeLog(settings, restored, null, () => {});
     } finally {
       if (source instanceof BackupFile) await source.close();
       for (const each of begun) await each.close();
@@ -116,6 +116,7 @@ function hasEntriesToReplay(point: RestorePoint | null): point is RestorePoint {
 function writeLog(
   settings: RestoreSettings,
   { node, old, checkpoint, point }: RestoredNode,
+  history: string | null,
   progress: (bytes: number) => void,
 ): Promise<void> {
   async function* checked(batches: AsyncIterable<readonly Entry[]>): AsyncGenerator<readonly Entry[], void> {
@@ -125,7 +126,8 @@ function writeLog(
       yield batch;
     }
   }
-  return node.writeLog(async (log) => {
+  const origin = { cluster: old.cluster, index: point?.index ?? old.anchor.index, history };
+  return node.writeLog(origin, old.time, async (log) => {
     await awaitStore((done) =>
       log.resetTo(checkpoint.manifest.anchor, checkpoint.hardState, checkpoint.birth, done),
     );

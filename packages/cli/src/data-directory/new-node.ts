@@ -10,6 +10,7 @@ import {
   toNetworkId,
   toPeerId,
 } from '@smalti/core';
+import type { ClusterOrigin } from '@smalti/core/internal';
 import {
   DirectoryStores,
   declaredMachine,
@@ -19,8 +20,9 @@ import {
   recordMachine,
   storeId,
 } from '@smalti/node/internal';
-import { nodePlatform } from '@smalti/platform-node';
+import { nodeHasher, nodePlatform } from '@smalti/platform-node';
 import type { Founder } from '@smalti/raft';
+import { appendOrigin } from '@smalti/raft/internal';
 import type { NodeConfig } from '../settings/config-module.ts';
 import { awaitStore } from './await-store.ts';
 
@@ -91,10 +93,18 @@ export class NewNode {
     return new NewNode(founder, log, store, stores);
   }
 
-  /** Opens the empty log, lets `work` initialize it, and closes it. */
-  async writeLog(work: (log: GroupLog) => Promise<void>): Promise<void> {
+  /**
+   * Opens the empty log, lets `work` initialize it, appends the cluster's origin, and closes the log.
+   * @param baseTime the group time of the state, if `work` writes no entry.
+   */
+  async writeLog(
+    origin: ClusterOrigin,
+    baseTime: number,
+    work: (log: GroupLog) => Promise<void>,
+  ): Promise<void> {
     const log = await awaitStore<GroupLog>((done) => this.#log.openGroup(this.founder.group, done));
     await work(log);
+    await appendOrigin(log, this.founder.cluster, origin, baseTime, nodeHasher);
     await awaitStore((done) => log.close(done));
   }
 

@@ -125,7 +125,8 @@ async function makeNode(
   try {
     const node = await NewNode.make(folder, { ...settings, data, address }, keys);
     try {
-      await node.writeLog((log) =>
+      const origin = { cluster: survivor.cluster, index: survivor.last.index, history: null };
+      await node.writeLog(origin, survivor.time, (log) =>
         bootstrapFromSurvivor(old, survivor, node.founder, { log, checkpoints: node.store }, nodeHasher),
       );
     } finally {

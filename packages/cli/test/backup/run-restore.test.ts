@@ -142,8 +142,9 @@ describe('smalti restore', () => {
       anchor,
       time: 1_700_000_000_000,
     });
-    expect([found.base, found.last]).toEqual([anchor, anchor]);
-    expect(found.hardState).toEqual({ term: 1, vote: null, commit: 42, doubt: false });
+    // The only entry records the origin.
+    expect([found.base, found.last]).toEqual([anchor, { index: 43, term: 1 }]);
+    expect(found.hardState).toEqual({ term: 1, vote: null, commit: 43, doubt: false });
 
     const [birth] = found.configurations;
     if (birth === undefined) throw new Error('there is a birth');
@@ -311,7 +312,7 @@ describe('an unfinished restore', () => {
     await expect(start()).rejects.toMatchObject({ code: 'STORAGE_CORRUPT' });
     await restore();
     expect(readdirSync(settings.data).toSorted()).toEqual(complete);
-    expect((await openRestored()).hardState.commit).toBe(42);
+    expect((await openRestored()).hardState.commit).toBe(43);
   });
 });
 
