@@ -20,6 +20,17 @@ export async function listOldObjects(
   ];
 }
 
+/** Throws unless `error` is a refusal that spares the cluster's folders of layout 1. Such narrow credentials must not stop its backups. */
+export async function requireOldAccess(
+  client: ArchiveClient,
+  cluster: ClusterId,
+  error: unknown,
+  signal: AbortSignal,
+): Promise<void> {
+  if (!(error instanceof SmaltiError) || error.retryable) throw error;
+  await listOldObjects(client, cluster, signal);
+}
+
 /**
  * Describes another writer that may still use layout 1 in this location. Returns null if the location is open to layout 2.
  * @param everyMs the longest time between two uploads of a running cluster.
@@ -34,10 +45,8 @@ export async function findOtherWriter(
   try {
     objects = [...(await client.list('v', signal)), ...(await client.list('log/', signal))];
   } catch (error) {
-    if (!(error instanceof SmaltiError) || error.retryable) throw error;
-    // Credentials that cover only this cluster's folders must not stop its backups. Any other refusal fails here too.
-    await listOldObjects(client, source.cluster, signal);
-    return `other clusters may use this location, which cannot be listed (${error.message})`;
+    await requireOldAccess(client, source.cluster, error, signal);
+    return `other clusters may use this location, which cannot be listed (${(error as Error).message})`;
   }
   const storedAt = new Map<string, number>();
   for (const object of objects) {

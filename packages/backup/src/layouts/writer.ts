@@ -11,7 +11,7 @@ import { CheckpointUploader, type Upload, type UploaderOptions } from '../upload
 import { DAY_MS, DEFAULT_RETENTION } from '../upload/retention.ts';
 import type { LogSource } from '../upload/segment-upload.ts';
 import { Handover } from './handover.ts';
-import { findOtherWriter, listOldObjects } from './location.ts';
+import { findOtherWriter, listOldObjects, requireOldAccess } from './location.ts';
 
 /** A new leader waits this long for the switch to become possible, so that a new cluster writes no object of layout 1. */
 const SWITCH_WAIT_MS = 10_000;
@@ -104,9 +104,16 @@ export class ArchiveWriter {
   async prepare(signal: AbortSignal, mayWait = true): Promise<boolean> {
     if (this.#layout === 2) return false;
     const { ancestry, source } = this.#leadership;
-    this.#hasEpochs ??= (await this.#keeper.listEpochs(signal)).epochs.length > 0;
     const applied = ancestry.current();
     if (applied === null) return false;
+    this.#hasEpochs ??= await this.#keeper.listEpochs(signal).then(
+      ({ epochs }) => epochs.length > 0,
+      async (error: unknown) => {
+        if (applied.epochs.length > 0) throw error;
+        await requireOldAccess(this.#client, source.cluster, error, signal);
+        return false;
+      },
+    );
     const obstacle = await this.#trySwitch(applied, signal);
     this.#waitsFor = obstacle?.reason ?? null;
     if (obstacle === null) {

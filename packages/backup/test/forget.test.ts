@@ -1,0 +1,168 @@
+import { describe, expect, it } from 'vitest';
+import { planForget } from '../src/internal.ts';
+import { DAY, Leader } from './leader.ts';
+import { CLUSTER, signal } from './replica.ts';
+
+const OLD_KEY = /^(v1|log)\//;
+const POLL_MS = 10_000;
+
+/** Plans with a client whose waits for an answer last for one call of `meanwhile`. */
+function plan(at: Leader, name: string | null, meanwhile: () => Promise<unknown> = async () => {}) {
+  const client = at.createClient((ms, callback) => {
+    if (ms === POLL_MS) void meanwhile().then(callback);
+    return { cancel: () => {} };
+  });
+  return planForget(client, CLUSTER, name === null ? 'old-layout' : { history: name }, signal);
+}
+
+async function forget(...args: Parameters<typeof plan>): Promise<void> {
+  await (await plan(...args)).run(signal);
+}
+
+/** Returns two histories that share the indexes up to 4. The copy has had two terms. */
+async function fork(): Promise<{ original: Leader; copy: Leader }> {
+  const original = new Leader();
+  await original.save();
+  const copy = original.elect('staging', 5).elect();
+  await copy.save();
+  original.write(1);
+  await original.save();
+  return { original, copy };
+}
+
+/** Lets the store refuse the deletion after `count` others, and returns true if `work` needed no more. */
+async function interruptAfter(
+  { archive }: Leader,
+  count: number,
+  work: () => Promise<void>,
+): Promise<boolean> {
+  const remove = archive.delete.bind(archive);
+  let left = count;
+  archive.delete = (key, stop) =>
+    key.includes('probe') || left-- > 0 ? remove(key, stop) : Promise.reject(new Error('interrupted'));
+  await work().catch((error) => expect(error.message).toMatch('interrupted'));
+  archive.delete = remove;
+  return left >= 0;
+}
+
+describe('forgetting a history', () => {
+  it('deletes exactly the planned objects, beside a running original', async () => {
+    const { original, copy } = await fork();
+    const before = original.keys();
+    const planned = await plan(copy, copy.name, () => original.check());
+    expect(original.keys()).toEqual(before);
+    expect(planned.ranges).toMatchObject([{ from: { index: 3 }, to: { index: copy.commit } }]);
+    expect(Math.min(planned.bytes, planned.sharedBytes)).toBeGreaterThan(0);
+    await planned.run(signal);
+    expect(original.keys()).toEqual(before.filter((key) => !planned.keys.includes(key)));
+    expect(await original.histories()).toHaveLength(1);
+    expect(await original.verifiedRanges()).toEqual([[3, original.commit]]);
+    expect(await original.check()).toBe(true);
+    await original.saveAgain();
+    expect(original.writer.checkpoints.warnings).toEqual([]);
+  });
+
+  it.each<[string, (copy: Leader) => Promise<unknown>]>([
+    ['is idle', (copy) => copy.check()],
+    ['has a failed machine', (copy) => Object.assign(copy, { stoppedAt: copy.commit }).check()],
+    ['starts during the wait', (copy) => copy.elect().flush()],
+  ])('is refused if its leader %s', async (_, run) => {
+    const { copy } = await fork();
+    const before = copy.keys();
+    await expect(forget(copy, copy.name, () => run(copy))).rejects.toThrow('is still written');
+    expect([copy.keys(), copy.keys('probe')]).toEqual([expect.arrayContaining(before), []]);
+  });
+
+  it('is refused if the probe disappears', async () => {
+    const { copy } = await fork();
+    const removeProbe = async () => copy.archive.objects.delete(copy.keys('probe')[0] ?? '');
+    await expect(forget(copy, copy.name, removeProbe)).rejects.toThrow('run the command again');
+  });
+
+  it('does not pass the name on to the history that has branched from it', async () => {
+    const { original: abandoned, copy: rolledBack } = await fork();
+    await forget(abandoned, abandoned.name);
+    await expect(forget(abandoned, abandoned.name)).rejects.toThrow('is not the present name');
+    expect(await rolledBack.verifiedRanges()).toEqual([[3, rolledBack.commit]]);
+  });
+
+  it('spares what a history with a lost epoch may need', async () => {
+    const { original, copy } = await fork();
+    copy.lose(`epochs/${copy.epochs[1]?.id}`);
+    await forget(original, original.name);
+    await copy.check();
+    expect(await copy.verifiedRanges()).toEqual([[3, copy.commit]]);
+  });
+
+  it('is finished by a second run after an interruption at any object', async () => {
+    for (let count = 0, isDone = false; !isDone; count++) {
+      const { original, copy } = await fork();
+      isDone = await interruptAfter(copy, count, () => forget(copy, copy.name));
+      if (!isDone) await forget(copy, copy.name);
+      expect(copy.epochs.slice(1).flatMap(({ id }) => copy.keys(id))).toEqual([]);
+      expect(await original.verifiedRanges()).toEqual([[3, original.commit]]);
+    }
+  });
+
+  it('leaves nothing of the only history', async () => {
+    const leader = new Leader();
+    await leader.save();
+    await forget(leader, leader.name);
+    expect(leader.keys()).toEqual([]);
+  });
+});
+
+describe('forgetting objects of layout 1', () => {
+  async function upgrade(): Promise<Leader> {
+    const leader = new Leader(undefined, { isRequested: true });
+    await leader.backUp();
+    leader.write(1);
+    await leader.save();
+    return leader;
+  }
+
+  it('leaves only layout 2, also after an interruption at any object', async () => {
+    for (let count = 0, isDone = false; !isDone; count++) {
+      const leader = await upgrade();
+      isDone = await interruptAfter(leader, count, () => forget(leader, null));
+      if (!isDone) await forget(leader, null);
+      expect([leader.keys(OLD_KEY), await leader.verifiedRanges()]).toEqual([[], [[6, 7]]]);
+    }
+  });
+
+  it.each(['ends/', /^v2.*packs/])('is refused without %s', async (lost) => {
+    const leader = await upgrade();
+    leader.lose(lost);
+    await expect(plan(leader, null)).rejects.toThrow('layout 1 is still needed');
+  });
+
+  it('deletes the writes after a rollback only by their name, 25 hours later', async () => {
+    const leader = await upgrade();
+    const rolledBack = leader.elect(undefined, 1_000);
+    await rolledBack.backUp();
+    const name = (await leader.history()).lateOld?.name as string;
+    await expect(forget(leader, name)).rejects.toThrow('may still be written');
+    leader.now += 2 * DAY;
+    await expect(plan(leader, null)).rejects.toThrow(`does not replace, in the histories ${name}`);
+    await forget(leader, name);
+    expect(await leader.histories()).toMatchObject([{ lateOld: null }]);
+    expect(await leader.verifiedRanges()).toEqual([[2, leader.commit]]);
+    await expect(plan(leader, name)).rejects.toThrow('is not the present name');
+  });
+
+  it('spares an old copy until it is named', async () => {
+    const leader = new Leader(undefined, { isRequested: true });
+    await leader.backUp();
+    const copy = leader.elect('staging', 5);
+    await copy.backUp();
+    leader.write(1);
+    await leader.backUp();
+    await leader.save();
+    await forget(leader, null);
+    const [, other, ...rest] = await leader.histories();
+    expect([await copy.verifiedRanges(other), rest]).toEqual([[[2, copy.commit]], []]);
+    leader.now += 2 * DAY;
+    await forget(leader, other?.name ?? '');
+    expect(leader.keys(OLD_KEY)).toEqual([]);
+  });
+});

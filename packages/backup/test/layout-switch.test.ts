@@ -1,0 +1,222 @@
+import { SmaltiError } from '@smalti/core';
+import { MemoryArchive } from '@smalti/storage-memory';
+import { describe, expect, it, vi } from 'vitest';
+import { type ArchivedHistory, chunkArchive } from '../src/index.ts';
+import { DAY, HOUR, KEEP_LITTLE, Leader } from './leader.ts';
+import { CLUSTER, START_TIME, signal } from './replica.ts';
+
+const OLD_KEY = /^(v1|log)\//;
+const NEIGHBOUR = 'ab'.repeat(16);
+
+/** Returns the first upgraded leader of a cluster whose archive has the indexes from 2 to 6 in layout 1. */
+async function upgrade(archive = new MemoryArchive(), options = {}): Promise<Leader> {
+  const released = new Leader(archive, options);
+  await released.backUp();
+  released.write(3);
+  await released.uploadLog();
+  return released.elect();
+}
+
+async function layoutOf({ writer }: Leader, mayWait = true): Promise<number | null> {
+  await writer.prepare(signal, mayWait);
+  return writer.status.layout;
+}
+
+describe('the choice of the layout', () => {
+  it('is 1 until the last member is upgraded, even on request', async () => {
+    const leader = new Leader(undefined, { isRequested: true });
+    leader.members = [{ id: 'n2', reason: 'old' }];
+    await leader.save();
+    expect([leader.keys(/^v2/), leader.writer.status.waitsFor]).toEqual([
+      [],
+      expect.stringContaining('n2 must be upgraded'),
+    ]);
+    leader.members = [];
+    expect(await leader.writer.prepare(signal)).toBe(true);
+    expect(leader.writer.minCheckpointIndex).toBe(leader.commit);
+    await leader.save();
+    expect(await leader.verifiedRanges()).toEqual([[2, leader.commit]]);
+  });
+
+  it('waits ten seconds for unconnected members, but only in a new cluster that keeps running', async () => {
+    const switched = new Leader();
+    await switched.save();
+    const [fresh, stopping, old, next] = [new Leader(), new Leader(), await upgrade(), switched.elect()];
+    for (const each of [fresh, stopping, old, next]) each.members = [{ id: 'n2', reason: 'unconnected' }];
+    expect([
+      await layoutOf(fresh),
+      await layoutOf(stopping, false),
+      await layoutOf(old),
+      await layoutOf(next),
+    ]).toEqual([null, 1, 1, 2]);
+    fresh.now += 10_000;
+    expect(await layoutOf(fresh)).toBe(1);
+  });
+
+  it('does not return to 1 while a restarted leader has not applied the switch', async () => {
+    const first = await upgrade();
+    await first.save();
+    const next = first.elect();
+    next.stoppedAt = 5;
+    expect(await layoutOf(next, false)).toBeNull();
+  });
+
+  it.each([
+    ['is active', 'v1', 24 * HOUR, {}, 1],
+    ['has stopped', 'v1', 26 * HOUR, {}, 2],
+    ['may back up rarely', 'log', 26 * HOUR, { everyMs: DAY }, 1],
+    ['is in a store without timestamps', 'v1', null, {}, 1],
+    ['is overruled', 'v1', 0, { isRequested: true }, 2],
+    ['has switched', 'v2', 0, {}, 2],
+  ])('considers another cluster that %s', async (_, folder, ageMs, options, layout) => {
+    const archive = new MemoryArchive(ageMs === null ? {} : { clock: { wallNow: () => START_TIME } });
+    archive.objects.set(`${folder}/${NEIGHBOUR}/a`, Uint8Array.of(1));
+    if (ageMs !== null) archive.storedAt.set(`${folder}/${NEIGHBOUR}/a`, START_TIME - ageMs);
+    expect(await layoutOf(await upgrade(archive, options))).toBe(layout);
+  });
+
+  it('inspects a shared location again after an hour', async () => {
+    const leader = new Leader();
+    leader.archive.objects.set(`v1/${NEIGHBOUR}/a`, Uint8Array.of(1));
+    await leader.save();
+    expect(leader.writer.status.waitsFor).toMatch(`cluster ${NEIGHBOUR} also uses`);
+    leader.lose(NEIGHBOUR);
+    expect(await layoutOf(leader)).toBe(1);
+    leader.now += HOUR;
+    expect(await layoutOf(leader)).toBe(2);
+  });
+
+  it('is 1 if the credentials cover only the folders of the cluster', async () => {
+    const leader = await upgrade();
+    const list = leader.archive.list.bind(leader.archive);
+    leader.archive.list = (prefix, stop) => {
+      if (!prefix.startsWith(`v1/${CLUSTER}`) && !prefix.startsWith(`log/${CLUSTER}`))
+        throw new SmaltiError('ARCHIVE_FAILED', 'access denied');
+      return list(prefix, stop);
+    };
+    await leader.save();
+    expect(leader.writer.status).toMatchObject({
+      layout: 1,
+      waitsFor: expect.stringContaining('access denied'),
+    });
+  });
+
+  it.each([1, 5])('is 1 on a copy whose original has archived %i more entries', async (count) => {
+    const original = new Leader();
+    await original.backUp();
+    const copy = original.elect('rehearsal');
+    original.write(count);
+    await original.uploadLog();
+    await copy.save();
+    expect([await layoutOf(copy.elect()), copy.keys(/^v2/)]).toEqual([1, []]);
+  });
+});
+
+describe('the handover', () => {
+  it('joins both layouts, and neither adds nor deletes an old object afterwards', async () => {
+    const first = await upgrade(undefined, KEEP_LITTLE);
+    const { name } = await first.history();
+    await first.save();
+    const keys = first.keys(OLD_KEY);
+    expect(await first.verifiedRanges()).toEqual([[2, first.commit]]);
+    const next = first.elect();
+    await next.workForDays();
+    expect(next.keys(OLD_KEY)).toEqual(keys);
+    expect(await next.histories()).toMatchObject([{ name: next.name, lateOld: null }]);
+    expect([(await next.history()).isNamed(name), first.warnings, next.warnings]).toEqual([true, [], []]);
+  });
+
+  it('is finished by the next leader after a crash at any write', async () => {
+    for (let writes = 0, isDone = false; !isDone; writes++) {
+      const first = await upgrade();
+      const put = first.archive.put.bind(first.archive);
+      let left = writes;
+      first.archive.put = (...args) => (left-- > 0 ? put(...args) : Promise.reject(new Error('crashed')));
+      isDone = await first.save().then(
+        () => true,
+        () => false,
+      );
+      expect(await first.verifiedRanges()).toEqual([
+        [2, expect.toSatisfy((last) => last >= (first.writer.log.restorableIndex ?? 6))],
+      ]);
+      left = Infinity;
+      const next = first.elect();
+      await next.save();
+      expect(await next.histories()).toMatchObject([{ lateOld: null }]);
+      expect([await next.verifiedRanges(), next.keys('ends/').length]).toEqual([[[2, next.commit]], 1]);
+    }
+  });
+
+  it('keeps every write restorable while the new checkpoint fails', async () => {
+    const leader = await upgrade();
+    const put = leader.archive.put.bind(leader.archive);
+    leader.archive.put = (key, ...rest) =>
+      key.includes('packs/') ? Promise.reject(new Error('full')) : put(key, ...rest);
+    await expect(leader.save()).rejects.toThrow('full');
+    leader.write(5);
+    await leader.flush();
+    expect([await leader.verifiedRanges(), leader.writer.log.restorableIndex]).toEqual([
+      [[2, leader.commit]],
+      leader.commit,
+    ]);
+    expect(await leader.select(leader.date - 1)).toEqual({ index: leader.commit - 1, jumps: [] });
+  });
+
+  it("keeps a deposed leader's last upload before the end", async () => {
+    const deposed = await upgrade();
+    deposed.members = [{ id: 'n2', reason: 'old' }];
+    await deposed.flush();
+    const next = deposed.elect();
+    await next.save();
+    next.write(3);
+    deposed.entries = next.entries;
+    await deposed.flush();
+    expect(await next.histories()).toMatchObject([{ lateOld: null }]);
+  });
+
+  it('reports what an older release has written afterwards, and suggests no deletion', async () => {
+    const leader = await upgrade();
+    await leader.save();
+    const rolledBack = leader.elect();
+    rolledBack.write(3);
+    await rolledBack.backUp();
+    const history = await leader.history();
+    const late = history.lateOld as ArchivedHistory;
+    expect([history.isNamed(late.name), await leader.verifiedRanges()]).toEqual([
+      false,
+      [[2, leader.commit]],
+    ]);
+    expect(await rolledBack.verifiedRanges(late)).toEqual([[2, rolledBack.commit]]);
+    leader.now += 8 * DAY;
+    await leader.check();
+    expect(leader.writer.status.mayForgetOld).toBe(false);
+  });
+
+  it("suggests the deletion of old objects after the retention period, by the store's clock too", async () => {
+    const wallNow = vi.fn(() => START_TIME);
+    const first = await upgrade(new MemoryArchive({ clock: { wallNow } }));
+    await first.save();
+    const leader = first.elect();
+    const suggestsAfter = async (ms: number): Promise<boolean> => {
+      leader.now += ms;
+      await leader.saveAgain();
+      await leader.check();
+      return leader.writer.status.mayForgetOld;
+    };
+    expect([await suggestsAfter(6 * DAY), await suggestsAfter(2 * DAY)]).toEqual([false, false]);
+    wallNow.mockReturnValue(leader.date);
+    expect(await suggestsAfter(HOUR)).toBe(true);
+    leader.lose(OLD_KEY);
+    expect(await suggestsAfter(0)).toBe(false);
+  });
+
+  it('serves a catch-up from either layout', async () => {
+    const leader = await upgrade();
+    await leader.save();
+    for (const { manifest, chunks } of leader.checkpoints) {
+      const source = await chunkArchive(leader.client).open(CLUSTER, manifest.root, signal, () => {});
+      const read = await Promise.all(source.plan(chunks.keys(), Infinity).map((each) => each.run(signal)));
+      expect(read.flat().filter((each) => each !== null)).toHaveLength(chunks.size);
+    }
+  });
+});
