@@ -392,11 +392,14 @@ export class Archiver {
     const { signal } = leadership.ended;
     try {
       signal.throwIfAborted();
+      const { layout } = leadership.writer.status;
       if (await leadership.writer.prepare(signal, !this.#isFinishing)) {
         leadership.needsCheckpoint = true;
         leadership.uploaded = null;
       }
       signal.throwIfAborted();
+      // The log was idle without a layout, and may follow an archived checkpoint long before the next one is uploaded.
+      if (layout !== leadership.writer.status.layout) void leadership.log.flush();
       const plan = this.#planUpload(leadership);
       if (plan === null) return;
       leadership.isUploading = true;

@@ -266,6 +266,19 @@ describe('the layout of a leader', () => {
     expect(harness.archiver.status.error).toBeNull();
   });
 
+  it('starts the upload of the log as soon as it is decided, ahead of the checkpoint', async () => {
+    const harness = new Harness(await ArchiveMemory.open(''));
+    harness.writer.status.layout = null;
+    await harness.sim.runFor(500);
+    harness.uploaded.push(0);
+    harness.writer.prepare = async () => {
+      harness.writer.status.layout = 2;
+      return false;
+    };
+    await harness.sim.runFor(2_000);
+    expect(harness).toMatchObject({ archived: 1, uploaded: [0] });
+  });
+
   it('holds uploads while it is undecided, until a clean stop ends the wait', async () => {
     const harness = new Harness(await ArchiveMemory.open(''));
     harness.writer.prepare = async (_, mayWait) => {

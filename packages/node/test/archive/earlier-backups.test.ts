@@ -1,6 +1,6 @@
+import { toClusterId } from '@smalti/core';
 import { nodePlatform } from '@smalti/platform-node';
 import { MemoryArchive } from '@smalti/storage-memory';
-import { toClusterId } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import { describeCluster } from '../../src/archive/archive-labels.ts';
 import { EarlierBackups } from '../../src/archive/earlier-backups.ts';
