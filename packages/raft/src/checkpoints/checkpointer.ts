@@ -21,7 +21,7 @@ import {
   decodeOutcome,
   type Marker,
 } from '@smalti/core/checkpoint';
-import { checkStoreSupports, memberId, memberIncarnation, type EntryDraft } from '@smalti/core/internal';
+import { checkStoreSupports, type EntryDraft, memberId, memberIncarnation } from '@smalti/core/internal';
 import { run } from '@smalti/core/steps';
 import type { CheckpointReport } from '@smalti/wire';
 import type { ResolvedCheckpointOptions } from '../api/checkpoint-options.ts';

@@ -120,6 +120,29 @@ it('H40: a leader counts reports by the configuration at the marker, not by the 
   expect(outcomes).toEqual([encodeOutcome({ verdict: 'agreed', marker: 5 as Index, root: x })]);
 });
 
+it('a leader that has applied the table, but not the outcome after it, proposes no second outcome', () => {
+  const term = 2 as Term;
+  let [applied, last] = [9, 9];
+  const agreement = new Agreement(
+    {} as never,
+    () => ({ openMarker: { at: { index: 5, term } } }) as never,
+    {} as never,
+    {
+      consensus: { ...UNINITIALIZED_CONSENSUS, leads: true, term },
+      applied: () => ({ index: applied as Index, term }),
+      propose: (drafts) => drafts.map(() => ({ index: ++last, term })) as never,
+    },
+    () => true,
+    () => 0,
+    FORMAT_CHOICE,
+    () => [{} as EntryDraft],
+  );
+  agreement.poll(0);
+  applied = 10;
+  agreement.poll(1);
+  expect(last).toBe(11);
+});
+
 it('a leader spaces out requested markers', () => {
   const term = 2 as Term;
   const configurationNow = configuration(['a']);

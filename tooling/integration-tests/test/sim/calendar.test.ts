@@ -152,19 +152,21 @@ describe('calendar time', () => {
     expect(changes).toHaveBeenCalledTimes(1);
   });
 
-  it('begins when the last member supports machine version 5', async () => {
+  it('reaches the keyspace when the last member supports machine version 5', async () => {
     let version = 4;
     const cluster = await clusterWithClockLead(3, () => Object.assign(new KvMachine(), { version }));
     setClocks(cluster, 0);
     version = 5;
+    const storedMinutes = () => cluster.running.map(({ machine }) => Math.round(machine.leadMs / MINUTE_MS));
     for (const id of cluster.ids) {
       await cluster.sim.runFor(2_000);
-      expect(leadMinutes(cluster)).toEqual([0, 0, 0]);
+      expect(storedMinutes()).toEqual([0, 0, 0]);
       cluster.kill(id);
       await cluster.boot(id);
       await cluster.converge();
     }
     await cluster.sim.runFor(12_000);
+    expect(storedMinutes()).toEqual([120, 120, 120]);
     expect(leadMinutes(cluster)).toEqual([120, 120, 120]);
   });
 });

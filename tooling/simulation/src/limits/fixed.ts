@@ -28,6 +28,8 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'core/messages',
     'raft/defaults:MAX_ENTRY_COMMAND_BYTES',
     'raft/hello-exchange',
+    'raft/records',
+    'raft/replica:MAX_HOST_LENGTH',
     'raft/join-options',
     'raft/rollback-detector',
     'raft/generation-exchange',
@@ -75,7 +77,8 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   ],
   'used only by a closing ephemeral voter, which the deployment scenarios test': ['raft/change-planner'],
   'used only to close a refused plugin, before a node starts': ['raft/factories'],
-  'used only by a state machine with calendar time, whose rules have their own tests': ['raft/calendar'],
+  'reached only after more elections than a run has': ['raft/ancestry-in-log', 'raft/ancestry-keeper'],
+  'a rule of calendar time, which has its own tests': ['raft/calendar'],
   'an assumption about the rates of clocks, which bounds no resource': ['raft/group-time:MAX_DRIFT'],
   'a fraction of a sampled limit, or of the election timeouts': [
     'raft/leaderless-watch',

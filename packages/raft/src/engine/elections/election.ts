@@ -1,4 +1,4 @@
-import { type Cursor, type Index, type MemberKey, type Term } from '@smalti/core';
+import type { Cursor, Index, MemberKey, Term } from '@smalti/core';
 import { memberId } from '@smalti/core/internal';
 import type { PreVote, Vote, VoteReply } from '../messages.ts';
 import { stageElection } from '../persistence.ts';

@@ -125,7 +125,8 @@ export function isClockRequestDue(core: Core): boolean {
   const { clocks, now, wall } = core;
   if (now < clocks.askedAt + CLOCK_REQUEST_INTERVAL_MS) return false;
   const aheadMs = wall - groupTime(core, now, wall);
-  if (Math.abs(aheadMs) < CLOCK_SKEW_THRESHOLD_MS) return false;
+  // A clock that is ahead asks earlier, so that a quiescent group follows drift before it would count as a step.
+  if (aheadMs > -CLOCK_SKEW_THRESHOLD_MS && aheadMs < CLOCK_SKEW_THRESHOLD_MS / 2) return false;
   clocks.askedAt = now;
   return true;
 }

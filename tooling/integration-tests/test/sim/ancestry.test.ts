@@ -1,0 +1,165 @@
+import type { Ancestry } from '@smalti/core/internal';
+import { ancestryOf } from '@smalti/raft/internal';
+import { snapshotSync } from '@smalti/snapshot-sync';
+import { describe, expect, it } from 'vitest';
+import { type TallyCluster, type TallyOptions, tallyCluster } from '../../src/tally-cluster.ts';
+import { TallyMachine } from '../../src/tally-machine.ts';
+
+const { signal } = new AbortController();
+const MINUTE_MS = 60_000;
+
+/** This machine gets a tick for each jump of time. */
+class LeasingMachine extends TallyMachine {
+  timeJumped(): void {}
+}
+
+const MACHINES = [
+  ['without leases', () => new TallyMachine()],
+  ['with leases', () => new LeasingMachine()],
+] as const;
+
+async function switchedCluster(options: TallyOptions): Promise<TallyCluster> {
+  const cluster = await tallyCluster(options).ready();
+  await cluster.sim.complete(ancestryOf((await cluster.untilLeader()).group).switchLayout(signal));
+  return cluster;
+}
+
+async function agreedAncestry(cluster: TallyCluster): Promise<Ancestry> {
+  await cluster.untilLeader();
+  await cluster.converge();
+  const [first, ...others] = cluster.running.map(({ group }) => ancestryOf(group).current());
+  for (const other of others) expect(other).toEqual(first);
+  return first as Ancestry;
+}
+
+async function stepClocks(cluster: TallyCluster, ms: number): Promise<void> {
+  for (const { sim } of cluster.members.values()) sim.wall.offset += ms;
+  await cluster.sim.runFor(15_000);
+}
+
+describe.each(MACHINES)('the epochs of a machine %s', (_, machine) => {
+  it('differ between two copies from their first entry, although the clocks are equal', async () => {
+    const startCopy = async (byte: number): Promise<Ancestry> => {
+      let isCopy = false;
+      const wrap: TallyOptions['wrap'] = {
+        platform: ({ random, ...rest }) => ({
+          ...rest,
+          host: 'höst'.repeat(20),
+          random: {
+            next: () => random.next(),
+            bytes: (length) => random.bytes(length).map((each) => (isCopy ? each ^ byte : each)),
+          },
+        }),
+      };
+      const cluster = await switchedCluster({ size: 1, machine, wrap });
+      cluster.kill('n1');
+      await cluster.sim.runFor(MINUTE_MS);
+      isCopy = true;
+      await cluster.boot('n1');
+      return agreedAncestry(cluster);
+    };
+    const [{ epochs: one }, { epochs: other }] = [await startCopy(1), await startCopy(2)];
+    expect(one[0]).toEqual({ ...other[0], host: 'h?st'.repeat(16) });
+    expect(one[1]).toEqual({ ...other[1], first: (one[0]?.first ?? 0) + 1, id: expect.any(String) });
+    expect(one[1]?.id).not.toBe(other[1]?.id);
+    expect(one.reduce((sum, { jumpMs }) => sum + jumpMs, 0)).toBeCloseTo(MINUTE_MS, -2);
+  });
+
+  it.each([
+    [1, 2_000],
+    [3, 2_000],
+    [3, 30_000],
+  ])('ignore the drift of %i idle nodes, and hold a whole step of %i ms', async (size, stepMs) => {
+    const cluster = await switchedCluster({ size, machine, checkpoints: { everyMs: 60 * MINUTE_MS } });
+    const before = await agreedAncestry(cluster);
+    for (const { sim } of cluster.running) sim.wall.drift = 0.004;
+    await cluster.sim.runFor(5 * MINUTE_MS);
+    expect(await agreedAncestry(cluster)).toEqual(before);
+    await stepClocks(cluster, stepMs);
+    const { index, epochs } = await agreedAncestry(cluster);
+    expect([index, epochs.length]).toEqual([before.index + 1, 2]);
+    expect(epochs[1]?.jumpMs).toBeCloseTo(stepMs, -3);
+  });
+});
+
+it.each([true, false])(
+  'the ancestry survives compaction, an install and restarts (switched: %s)',
+  async (isSwitched) => {
+    const options = { checkpoints: { keepBytes: 0 }, sync: () => [snapshotSync()] };
+    const cluster = await (isSwitched ? switchedCluster(options) : tallyCluster(options).ready());
+    const [[lagging], { group }] = [await cluster.followers(), await cluster.untilLeader()];
+    cluster.kill(lagging.id);
+    await stepClocks(cluster, -60 * MINUTE_MS);
+    const before = await agreedAncestry(cluster);
+    expect(Math.round(before.leadMs / MINUTE_MS)).toBe(60);
+    for (let count = 0; count < 3; count++) {
+      await cluster.sim.complete(group.execute('word'));
+      await cluster.sim.complete(group.checkpoints.take());
+    }
+    await cluster.until('the log is compacted', () => (group.log?.base ?? 0) > before.index);
+    await cluster.boot(lagging.id);
+    expect(await agreedAncestry(cluster)).toMatchObject({ leadMs: before.leadMs, epochs: before.epochs });
+    for (const id of cluster.ids) await cluster.restart(id);
+    const after = await agreedAncestry(cluster);
+    expect([after.epochs.slice(0, 2), Math.round(after.leadMs / MINUTE_MS)]).toEqual([before.epochs, 60]);
+  },
+);
+
+it('a replica whose machine has failed keeps its ancestry, so that the applied entries can be archived', async () => {
+  const cluster = await switchedCluster({ size: 1 });
+  const [before, { group, machine }] = [await agreedAncestry(cluster), cluster.member('n1')];
+  machine.counts = null as never;
+  await expect(cluster.sim.complete(group.execute('word'))).rejects.toThrow();
+  await cluster.sim.runFor(10_000);
+  expect(ancestryOf(group).current()).toEqual(before);
+  await expect(ancestryOf(group).appendEntry(signal)).rejects.toThrow('has stopped applying');
+});
+
+describe('the switch', () => {
+  it('waits for every member, needs a new checkpoint, and is logged once', async () => {
+    const cluster = await tallyCluster({ tap: {} }).ready();
+    const [[{ id }, other], { group }] = [await cluster.followers(), await cluster.untilLeader()];
+    const [port, { sim, tap }] = [ancestryOf(group), cluster];
+    await expect(ancestryOf(other.group).switchLayout(signal)).rejects.toThrow('does not lead');
+    cluster.kill(id);
+    await cluster.until('it is missed', () => port.blockers()[0]?.reason === 'unconnected');
+    tap.oldProtocol = 4;
+    tap.oldProtocolNodes.add(id);
+    await cluster.boot(id);
+    await cluster.until('it is old', () => port.blockers()[0]?.reason === 'old');
+    await expect(sim.complete(port.switchLayout(signal))).rejects.toThrow(`${id} prevents the switch`);
+    tap.oldProtocolNodes.clear();
+    await cluster.restart(id);
+    await cluster.until('it is upgraded', () => port.blockers().length === 0);
+    await sim.complete(group.checkpoints.take());
+    const { index } = await agreedAncestry(cluster);
+    await sim.complete(Promise.all([port.switchLayout(signal), port.switchLayout(signal)]));
+    await sim.complete(port.appendEntry(signal));
+    expect(await agreedAncestry(cluster)).toMatchObject({ index: index + 2, epochs: [{ first: index + 1 }] });
+    expect((await sim.complete(group.checkpoints.take())).marker.index).toBe(index + 3);
+    expect((await agreedAncestry(cluster)).index).toBe(index + 5);
+    for (const each of [id, other.id]) cluster.kill(each);
+    await expect(sim.complete(port.appendEntry(signal))).rejects.toThrow('does not lead');
+    expect(port.blockers()).toEqual([]);
+  });
+
+  it('ends the connections of older nodes, also after a restart from a checkpoint', async () => {
+    const cluster = await tallyCluster({ size: 1, tap: {} }).ready();
+    const { group } = cluster.member('n1');
+    cluster.tap.oldProtocol = 4;
+    cluster.tap.oldProtocolNodes.add('n2');
+    const old = await cluster.boot('n2', { peers: { n1: 'n1' } });
+    await cluster.until('n2 is connected', () => old.group.status().bonds.length === 1);
+    const reasons: string[] = [];
+    void (async () => {
+      for await (const event of old.group.events()) if (event.type === 'unbonded') reasons.push(event.reason);
+    })();
+    await cluster.sim.complete(ancestryOf(group).switchLayout(signal));
+    await cluster.sim.complete(group.checkpoints.take());
+    await cluster.sim.runFor(1_000);
+    expect(reasons.join()).toContain('layout 2, which n2 cannot write: upgrade that node');
+    await cluster.restart('n1');
+    await cluster.sim.runFor(10_000);
+    expect(old.group.status().bonds).toEqual([]);
+  });
+});
