@@ -58,6 +58,20 @@ it('ignores one early pause of a provider', () => {
   expect(receiver.receive(90, 1000)).toBe(90);
 });
 
+it('ends a compression that two pauses have started on a fast link', () => {
+  const receiver = new Receiver();
+  for (let pauses = 0; pauses < 2; pauses++) {
+    receiver.receive(0.5, 1000);
+    receiver.wait(600);
+  }
+  expect(receiver.receive(130, 1000)).toBe(0);
+  expect(receiver.receive(770, 1000)).toBeGreaterThan(760);
+});
+
+it('spends little on its trials on a slow link', () => {
+  expect(new Receiver().receive(900, 100)).toBeLessThan(3);
+});
+
 it('does not count the wait before the first large message', () => {
   const receiver = new Receiver();
   receiver.demand.recordMessage(100, 100);

@@ -10,6 +10,11 @@ const ELAPSED_ALLOWANCE = { bytesPerMs: 20_000, toleranceMs: 200 };
 const MAX_CREDIT_MS = 500;
 /** Compression ends when both allowances have this much credit. A rate limiter's burst earns less. */
 const MIN_PLAIN_CREDIT_MS = 60;
+/**
+ * A busy receiver never gets compressed bytes fast enough to earn that credit, even on a fast link. So it tries plain messages again after
+ * this many bytes, counted before compression. Each trial doubles the interval.
+ */
+const FIRST_TRIAL_BYTES = 128 * 1024 * 1024;
 
 /** A token bucket of milliseconds, which arriving bytes fill and a clock drains. */
 class TimeCredit {
@@ -39,8 +44,10 @@ class TimeCredit {
  */
 export class CompressionDemand {
   #isWanted = true;
-  /** One early pause of a provider would start compression for good, because a busy receiver then never gets bytes fast enough. */
+  /** One early pause of a provider would start compression until the next trial, which a small transfer never reaches. */
   #mayIgnorePause = true;
+  #trialCount = 0;
+  #bytesSinceTrial = 0;
   readonly #now: () => number;
   readonly #idleMs: () => number;
   /** Null until the transfer begins. */
@@ -60,20 +67,36 @@ export class CompressionDemand {
   recordMessage(plainBytes: number, wireBytes: number): void {
     if (this.#credits === null) {
       if (plainBytes < MIN_FIRST_MESSAGE_BYTES) return;
-      this.#credits = [
-        new TimeCredit(IDLE_ALLOWANCE, this.#idleMs),
-        new TimeCredit(ELAPSED_ALLOWANCE, this.#now),
-      ];
+      this.#resetCredits();
       if (plainBytes <= MAX_FIRST_MESSAGE_BYTES) this.#isWanted = false;
       else this.#demand();
       return;
     }
-    const balances = this.#credits.map(({ ms }) => ms);
-    for (const credit of this.#credits) credit.add(wireBytes);
-    const creditMs = Math.min(...this.#credits.map(({ ms }) => ms));
+    if (this.#isWanted) this.#bytesSinceTrial += plainBytes;
+    if (this.#bytesSinceTrial >= FIRST_TRIAL_BYTES * 2 ** this.#trialCount) {
+      this.#trialCount += 1;
+      this.#bytesSinceTrial = 0;
+      this.#isWanted = false;
+    }
+    // A trial begins after the compressed messages that were in flight.
+    if (this.#trialCount > 0 && !this.#isWanted && wireBytes < plainBytes) this.#resetCredits();
+    else this.#decide(this.#credits, wireBytes);
+  }
+
+  #resetCredits(): void {
+    this.#credits = [
+      new TimeCredit(IDLE_ALLOWANCE, this.#idleMs),
+      new TimeCredit(ELAPSED_ALLOWANCE, this.#now),
+    ];
+  }
+
+  #decide(credits: readonly TimeCredit[], wireBytes: number): void {
+    const balances = credits.map(({ ms }) => ms);
+    for (const credit of credits) credit.add(wireBytes);
+    const creditMs = Math.min(...credits.map(({ ms }) => ms));
     if (creditMs < 0 && this.#mayIgnorePause) {
       this.#mayIgnorePause = false;
-      for (const [i, credit] of this.#credits.entries()) credit.ms = balances[i] as number;
+      for (const [i, credit] of credits.entries()) credit.ms = balances[i] as number;
     } else if (creditMs < 0) this.#demand();
     else if (creditMs >= MIN_PLAIN_CREDIT_MS) this.#isWanted = false;
   }
