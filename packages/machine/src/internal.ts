@@ -3,6 +3,7 @@
  * browser's bundle stays small. It may change in any release.
  */
 export { decodeText, encodeText } from './binary-string.ts';
+export { fromTagged, parseExactJson, toTagged } from './json.ts';
 export { CallFlag, callNameBytes, encodeCall, Form } from './service/raw-call.ts';
 export type {
   CallerOptions,

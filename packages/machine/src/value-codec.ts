@@ -21,7 +21,7 @@ const Tag = {
 } as const;
 
 /** The nesting limit of stored values and results. It is fixed, because the depth at which the stack overflows differs between nodes. */
-const MAX_VALUE_DEPTH = 64;
+export const MAX_VALUE_DEPTH = 64;
 /** The nesting limit of inputs. It is lower, so that a handler can store any input inside a value of its own. */
 const MAX_INPUT_DEPTH = 32;
 const BIGINT_PATTERN = /^(0|-?[1-9a-f][0-9a-f]*)$/;

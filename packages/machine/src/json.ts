@@ -1,0 +1,139 @@
+// Dumps store this notation, so the meaning of a tag must never change.
+import { binaryToBytes, fromCharCodes } from './binary-string.ts';
+import { MAX_VALUE_DEPTH, setOwn } from './value-codec.ts';
+
+/** A message quotes at most this many characters of a literal or a key. */
+const MAX_QUOTED_LENGTH = 60;
+/** Every integer with fewer digits is a safe one. */
+const LONG_DIGITS = /\d{16}/;
+const INTEGER = /^-?\d+$/;
+const ISO_TIME = /^((?:\d{4}|[+-]\d{6})-\d\d-(\d\d))T\d\d:\d\d(?::\d\d(?:\.\d{1,3}0*)?)?(?:Z|[+-]\d\d:\d\d)$/;
+const SPECIAL_NUMBERS: readonly unknown[] = ['NaN', 'Infinity', '-Infinity', '-0'];
+
+/** Each tag's `read` returns null for content that is not what the tag `needs`. */
+const TAGS: Readonly<Record<string, { readonly needs: string; read(content: unknown): unknown }>> = {
+  $undefined: { needs: 'true', read: (content) => (content === true ? undefined : null) },
+  $bigint: {
+    needs: 'a string of decimal digits',
+    read: (content) => (typeof content === 'string' && INTEGER.test(content) ? BigInt(content) : null),
+  },
+  $bytes: { needs: 'a string in base64', read: readBytes },
+  $date: { needs: 'an ISO time with its zone, such as "2027-01-03T00:00:00.000Z"', read: readDate },
+  $number: {
+    needs: '"NaN", "Infinity", "-Infinity" or "-0"',
+    read: (content) => (SPECIAL_NUMBERS.includes(content) ? Number(content) : null),
+  },
+};
+
+/**
+ * Converts decoded plain data to a value that `JSON.stringify` keeps whole. A value that JSON lacks becomes a tag: an object whose only
+ * key starts with `$`. A user's object of that shape gets another `$`.
+ */
+export function toTagged(value: unknown): unknown {
+  if (value === undefined) return { $undefined: true };
+  if (typeof value === 'bigint') return { $bigint: String(value) };
+  if (Object.is(value, -0)) return { $number: '-0' };
+  if (typeof value === 'number' && !Number.isFinite(value)) return { $number: String(value) };
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return Array.from(value, toTagged);
+  if (ArrayBuffer.isView(value)) return { $bytes: btoa(fromCharCodes(value as Uint8Array)) };
+  if (value instanceof Date) return { $date: value.toJSON() };
+  const entries = Object.entries(value);
+  const prefix = tagOf(entries) === null ? '' : '$';
+  const json = {};
+  for (const [key, each] of entries) setOwn(json, prefix + key, toTagged(each));
+  return json;
+}
+
+/** Reverses {@link toTagged} for parsed JSON. @throws TypeError with the path of an invalid tag, or if the value is nested too deeply. */
+export function fromTagged(json: unknown): unknown {
+  return readValue(json, []);
+}
+
+/**
+ * Parses JSON without rounding an integer. A literal must be the exact value of its number, or JavaScript's spelling of that number.
+ * @throws SyntaxError for invalid JSON; RangeError with the literal that would be rounded.
+ */
+export function parseExactJson(text: string): unknown {
+  const value: unknown = JSON.parse(text);
+  if (!LONG_DIGITS.test(text)) return value;
+  let isInString = false;
+  // A pattern for a whole string would overflow the stack on one with many escapes.
+  for (const [token] of text.matchAll(/\\.|"|-?\d[\d.eE+-]*/g)) {
+    if (token === '"') isInString = !isInString;
+    else if (!isInString && INTEGER.test(token)) checkExact(token);
+  }
+  return value;
+}
+
+function checkExact(literal: string): void {
+  const number = Number(literal);
+  if (String(number) === literal || (Number.isFinite(number) && BigInt(number) === BigInt(literal))) return;
+  throw new RangeError(
+    `the integer ${shorten(literal)} would be rounded to ${number}, because a JavaScript number cannot hold it: write it as a string`,
+  );
+}
+
+function tagOf(entries: readonly [string, unknown][]): string | null {
+  const key = entries.length === 1 ? entries[0]?.[0] : undefined;
+  return key?.startsWith('$') ? key : null;
+}
+
+function readValue(json: unknown, path: string[]): unknown {
+  if (typeof json === 'number' && !Number.isFinite(json))
+    throw new TypeError(
+      `the number${showPath(path)} is out of range: write {"$number":"${json}"} if that is meant`,
+    );
+  if (typeof json !== 'object' || json === null) return json;
+  const entries = Array.isArray(json) ? [] : Object.entries(json);
+  const tag = tagOf(entries);
+  if (tag !== null && !tag.startsWith('$$')) return readTag(tag, entries[0]?.[1], path);
+  if (path.length === MAX_VALUE_DEPTH)
+    throw new TypeError(`the value is nested more than ${MAX_VALUE_DEPTH} levels deep: flatten it`);
+  const readChild = (child: unknown, key: string | number): unknown => {
+    path.push(String(key));
+    const value = readValue(child, path);
+    path.pop();
+    return value;
+  };
+  if (Array.isArray(json)) return json.map(readChild);
+  const object = {};
+  for (const [key, each] of entries) setOwn(object, tag === null ? key : key.slice(1), readChild(each, key));
+  return object;
+}
+
+function readTag(tag: string, content: unknown, path: readonly string[]): unknown {
+  const known = TAGS[tag];
+  const value = known === undefined ? null : known.read(content);
+  if (value !== null) return value;
+  const name = JSON.stringify(shorten(tag));
+  const rule =
+    known === undefined ? `is unknown; the tags are ${Object.keys(TAGS).join(', ')}` : `needs ${known.needs}`;
+  throw new TypeError(
+    `the tag ${name}${showPath(path)} ${rule}. For an ordinary object with this one key, write the key as "$${name.slice(1)}`,
+  );
+}
+
+function readBytes(content: unknown): Uint8Array | null {
+  try {
+    return typeof content === 'string' ? binaryToBytes(atob(content)) : null;
+  } catch {
+    return null;
+  }
+}
+
+function readDate(content: unknown): Date | null {
+  if (content === null) return new Date(Number.NaN);
+  const [text = '', date, day] = (typeof content === 'string' && ISO_TIME.exec(content)) || [];
+  // JavaScript reads 30 February as a day in March.
+  const isValid = new Date(`${date}T00:00Z`).getUTCDate() === Number(day) && !Number.isNaN(Date.parse(text));
+  return isValid ? new Date(text) : null;
+}
+
+function showPath(path: readonly string[]): string {
+  return path.length === 0 ? '' : ` at ${JSON.stringify(path.map(shorten).join('.'))}`;
+}
+
+function shorten(text: string): string {
+  return text.length > MAX_QUOTED_LENGTH ? `${text.slice(0, MAX_QUOTED_LENGTH)}…` : text;
+}

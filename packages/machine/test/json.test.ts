@@ -1,0 +1,57 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { fromTagged, parseExactJson, toTagged } from '../src/json.ts';
+import { encodeStored } from '../src/value-codec.ts';
+
+const read = (text: string): unknown => fromTagged(parseExactJson(text));
+
+describe('tagged JSON', () => {
+  it('keeps every kind of plain data', () => {
+    const key = fc.constantFrom('a', '', '1', '$', '$date', '$$date', '__proto__', 'toJSON', '\ud800');
+    const values = [
+      key,
+      fc.double(),
+      fc.bigInt(),
+      fc.date(),
+      fc.uint8Array(),
+      fc.constantFrom(undefined, null, true, -0, Number.NaN, 2 ** 63, 1e20),
+    ];
+    fc.assert(
+      fc.property(fc.anything({ key, values, maxKeys: 3 }), (value) => {
+        expect(encodeStored(read(JSON.stringify(toTagged(value))))).toBe(encodeStored(value));
+      }),
+      { seed: 1, numRuns: 400 },
+    );
+  });
+
+  it('reads a tag at the greatest depth that a store holds', () => {
+    expect(() => encodeStored(read(`${'['.repeat(64)}{"$bigint":"1"}${']'.repeat(64)}`))).not.toThrow();
+  });
+
+  it.each([
+    ['{"a":[{"$ref":1}]}', /"\$ref" at "a.0" is unknown.*"\$\$ref"/],
+    ['{"$bigint":1}', /decimal digits/],
+    ['{"$bytes":"*"}', /base64/],
+    ['{"$date":"2027-01-03T00:00:00"}', /with its zone/],
+    ['{"$date":"2027-02-30T00:00:00Z"}', /ISO time/],
+    ['{"$number":"1"}', /"NaN"/],
+    ['{"$undefined":false}', /needs true/],
+    ['[1e999]', /out of range/],
+    ['['.repeat(65) + ']'.repeat(65), /64 levels/],
+  ])('refuses %s', (text, message) => expect(() => read(text)).toThrow(message));
+});
+
+describe('parseExactJson', () => {
+  it.each([
+    '[9007199254740992,-0]',
+    '9223372036854775808',
+    '9223372036854776000',
+    '[0.9007199254740993123,9007199254740993.5,9007199254740993e0]',
+    '{"9007199254740993":"\\"9007199254740993"}',
+  ])('accepts %s', (text) => expect(parseExactJson(text)).toEqual(JSON.parse(text)));
+
+  it.each(['9007199254740993', '["\\\\",{"id":-9007199254740993}]', '9'.repeat(400)])(
+    'refuses a rounded integer (%#)',
+    (text) => expect(() => parseExactJson(text)).toThrow(/the integer -?9\d+…? would be rounded.*string/),
+  );
+});
