@@ -805,6 +805,9 @@ importers:
 
   packages/machine:
     dependencies:
+      '@smalti/collections':
+        specifier: workspace:*
+        version: link:../collections
       '@smalti/core':
         specifier: workspace:*
         version: link:../core

@@ -103,6 +103,7 @@ export {
   DECLARATION_MS,
   type DueSchedule,
   type Fired,
+  judgeOccurrence,
   MAX_COUNTED_OCCURRENCES,
   MAX_SCHEDULE_VALUE_BYTES,
   type Occurrence,

@@ -47,7 +47,7 @@ export class Diagnostics implements MachineDiagnostics {
 }
 
 /** Returns the size of each map that has keys, and releases the snapshot. Bisecting by rank reads fewer chunks than seeking by key. */
-function countKeysByMap(snapshot: Snapshot): Map<string, number> {
+export function countKeysByMap(snapshot: Snapshot): Map<string, number> {
   const sizes = new Map<string, number>();
   const nameAt = (rank: number): string => {
     const { key } = snapshot.items(rank, rank + 1)[0] as SnapshotItem;

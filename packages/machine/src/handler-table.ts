@@ -54,7 +54,7 @@ const MACHINE_OPTIONS = {
   queries: ['run', 'schema'],
 };
 const SERVICE_OPTIONS = {
-  argument: [...MACHINE_OPTIONS.argument, 'logWritesSince', 'actions'],
+  argument: [...MACHINE_OPTIONS.argument, 'logWritesSince', 'actions', 'repeat'],
   commands: [...MACHINE_OPTIONS.commands, 'internal'],
   queries: MACHINE_OPTIONS.queries,
 };

@@ -5,7 +5,9 @@ export { defineService } from './service/define-service.ts';
 export type {
   ActionContext,
   QueryContext,
+  Repetition,
   ScheduledTask,
+  ServiceActionContext,
   ServiceContext,
   ServiceDefinition,
 } from './service/types.ts';

@@ -11,6 +11,7 @@ export type {
   PublicCommands,
   ScheduledTasks,
   ServiceDefinition,
+  TaskControls,
   TaskListOptions,
 } from './service/types.ts';
 export { inputCodec, valueCodec } from './value-codec.ts';

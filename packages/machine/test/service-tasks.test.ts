@@ -59,7 +59,12 @@ class Leader extends ServiceReplica {
       if (typeof result === 'string') throw new Error(result, { cause: new RejectCommand(result, result) });
       return { result };
     };
-    this.hooks.lead({ signal: new AbortController().signal, time: () => 7, execute });
+    this.hooks.lead({
+      signal: new AbortController().signal,
+      time: () => 7,
+      execute,
+      openHandle: expect.unreachable,
+    });
     await new Promise(setImmediate);
   }
 }

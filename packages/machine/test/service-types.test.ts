@@ -1,10 +1,12 @@
 import { describe, expectTypeOf, it } from 'vitest';
 import {
+  type ActionContext,
   type CallsOf,
   defineMachine,
   defineService,
   type InputSchema,
   mapOf,
+  type ServiceActionContext,
   type ServiceDefinition,
 } from '../src/index.ts';
 import type { PublicCommands } from '../src/internal.ts';
@@ -69,6 +71,32 @@ describe('the types of a service', () => {
     const machine = defineMachine({ ...base, commands: { now: (_, __: undefined, { time }) => time } });
     expectTypeOf<Commands<typeof service>['now']>().toEqualTypeOf<Call<void, number>>();
     expectTypeOf<Parameters<typeof machine.command<'now'>>[1]>().toEqualTypeOf<undefined>();
+  });
+
+  it('give an action the names of the handlers and the inputs of their schemas, wherever it is declared', () => {
+    const service = defineService({
+      name: 'test/types',
+      state,
+      actions: {
+        async mail(_: string, { commands, queries }) {
+          expectTypeOf(commands.parsed).toEqualTypeOf<(input: string) => Promise<unknown>>();
+          expectTypeOf<keyof typeof commands>().toEqualTypeOf<'plain' | 'parsed'>();
+          await commands.plain(await queries.size());
+        },
+        limited: { maxAttempts: 1, run: (key: string, { commands }) => commands.parsed(key) },
+        narrow: (_: string, { id }: ActionContext) => id,
+        untyped: (_: string, { commands }: ServiceActionContext) => commands.parsed?.('1'),
+        named: (_: string, { commands }: ServiceActionContext<{ parsed: typeof numeric }>) =>
+          commands.parsed('1'),
+      },
+      commands: {
+        plain: ({ counts }, key: string) => counts.get(key),
+        parsed: { schema: numeric, run: (_, amount) => [amount] },
+      },
+      queries: { size: ({ counts }) => counts.size },
+    });
+    expectTypeOf<ReturnType<Commands<typeof service>['parsed']>>().toEqualTypeOf<Promise<number[]>>();
+    expectTypeOf<ReturnType<Queries<typeof service>['size']>>().toEqualTypeOf<Promise<number>>();
   });
 
   it('report a mistake in a result only where it is', () => {

@@ -8,7 +8,7 @@ import {
   type MachineQuery,
   type ServiceDefinition,
 } from '@smalti/machine';
-import type { CallerOptions, LiveQueriesOf, ScheduledTasks } from '@smalti/machine/internal';
+import type { CallerOptions, LiveQueriesOf, TaskControls } from '@smalti/machine/internal';
 import type { Member } from '@smalti/node';
 import { liveQuery } from './live-query.ts';
 import { COMMAND_OPTIONS, checkOptions, DefinedMember, QUERY_OPTIONS } from './machine-member.ts';
@@ -23,8 +23,8 @@ export class ServiceMember<Commands, Queries> extends DefinedMember<Commands, Qu
   readonly live: LiveQueriesOf<Queries, LiveOptions>;
   /** Each function behaves like {@link query}. */
   override readonly queries: CallsOf<Queries, ReadOptions & CallerOptions>;
-  /** Lists the tasks that handlers have scheduled, and retries failed ones. */
-  readonly scheduled: ScheduledTasks;
+  /** Lists, retries, cancels, runs and holds the scheduled tasks. */
+  readonly scheduled: TaskControls;
   readonly #service: ServiceDefinition<Commands, Queries>;
 
   /** `openSmalti` creates it. */

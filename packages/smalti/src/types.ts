@@ -71,6 +71,7 @@ export type {
   LiveQueriesOf,
   PublicCommands,
   ScheduledTasks,
+  TaskControls,
   TaskListOptions,
 } from '@smalti/machine/internal';
 export type {

@@ -44,7 +44,11 @@ export const zones: readonly Zone[] = [
   // Code that iterates over a snapshot uses the host's clock to decide when to yield. `apply` never calls that code.
   { folder: `${keyspace}/storage/inspect`, portsOnly: false, mayImport: [core, `${keyspace}/storage`] },
   { folder: keyspace, portsOnly: true, mayImport: [core, keyspace] },
-  { folder: 'packages/machine/src', portsOnly: true, mayImport: [core, '@smalti/keyspace'] },
+  {
+    folder: 'packages/machine/src',
+    portsOnly: true,
+    mayImport: [core, '@smalti/collections', '@smalti/keyspace'],
+  },
   { folder: 'packages/collections/src', portsOnly: true, mayImport: [core, '@smalti/keyspace', anyLibrary] },
   // The client runs in browsers: no Node.js built-ins, and nothing that loads the state machine or Raft.
   {

@@ -4,6 +4,7 @@ import { type CallKind, outcomeOf, tryEncode } from '../call-input.ts';
 import { createHandlerTable } from '../handler-table.ts';
 import type { StateDeclaration } from '../types.ts';
 import { createServiceCodecs, type ServiceCall, serviceCall } from './codecs.ts';
+import { withRepetitions } from './repetitions.ts';
 import { ServiceMachine } from './service-machine.ts';
 import { scheduledTasks } from './task-calls.ts';
 import type { CallerOptions, ServiceDeclaration, ServiceDefinition } from './types.ts';
@@ -55,10 +56,20 @@ export function defineService<
   CommandSchemas,
   QuerySchemas,
   Queries = Record<never, never>,
+  CommandNames extends PropertyKey = never,
+  QueryNames extends PropertyKey = never,
 >(
-  declaration: ServiceDeclaration<State, Commands, Queries, CommandSchemas, QuerySchemas>,
+  declaration: ServiceDeclaration<
+    State,
+    Commands,
+    Queries,
+    CommandSchemas,
+    QuerySchemas,
+    CommandNames,
+    QueryNames
+  >,
 ): ServiceDefinition<Commands, Queries> {
-  const table = createHandlerTable('defineService', declaration);
+  const table = withRepetitions(createHandlerTable('defineService', declaration), declaration.repeat);
   const codecs = createServiceCodecs(table);
   const encoderFor =
     (kind: CallKind) =>

@@ -147,12 +147,18 @@ export class FaultLog {
     this.#log('warn', message, { handler, count });
   }
 
+  /** Logs a warning about the tasks, at most once a minute for each subject. */
+  warnOfTasks(subject: string, message: string): void {
+    const count = this.#countRepeats(`@${subject}`, TASK_WARNING_WINDOW_MS);
+    if (count > 0) this.#log('warn', message, { count });
+  }
+
   /** Returns how often a fault has occurred since it was last logged, or 0 if it is too early to log it again. */
-  #countRepeats(place: string): number {
+  #countRepeats(place: string, intervalMs = LOG_INTERVAL_MS): number {
     if (this.#faults.size > MAX_REMEMBERED_FAULTS) this.#faults.clear();
     const fault = this.#faults.get(place);
     const now = this.#host.clock.now();
-    if (fault !== undefined && now - fault.loggedAt < LOG_INTERVAL_MS) {
+    if (fault !== undefined && now - fault.loggedAt < intervalMs) {
       fault.count += 1;
       return 0;
     }

@@ -1,7 +1,6 @@
 import type { ApplyContext } from '@smalti/core';
 import type { SessionKey } from '@smalti/core/client-session';
 import { type CommandTurns, type RoundCall, type ServiceHost, ServiceReason } from '@smalti/core/internal';
-import type { HandlerTable } from '../handler-table.ts';
 import { createState, MapWriter } from '../machine-map.ts';
 import { validateValue } from '../value-codec.ts';
 import { checkedInput, encodeResult, findHandler, findOperation, pendingSchema } from './calls.ts';
@@ -18,7 +17,9 @@ import { type Failure, OwnRejection } from './failures.ts';
 import type { Source } from './flows.ts';
 import type { Batch, LimitedRuns } from './limited-runs.ts';
 import { CallFlag } from './raw-call.ts';
+import { Repetitions, type ServiceTable } from './repetitions.ts';
 import {
+  controlTasks,
   decodeTaskCall,
   labelUpdate,
   type TaskCall,
@@ -52,7 +53,7 @@ const FIRING_CALLER = '@scheduler';
 type Call = ServiceCall & { readonly builtIn?: TaskCall };
 
 interface RoundDeps {
-  readonly table: HandlerTable;
+  readonly table: ServiceTable;
   readonly runs: LimitedRuns;
   /** The round writes to this copy of the state, and releases it. */
   readonly fork: AnyStore;
@@ -152,6 +153,16 @@ export class Round implements Batch<Uint8Array> {
   /** Only a fired command needs free memory, so that tasks can finish on a full node. */
   #runBuiltIn(builtIn: TaskCall, scope: WriteSet, context: ApplyContext): Uint8Array {
     const tasks = new Tasks(scope);
+    if (builtIn[0] === '@plan' || builtIn[0] === '@control') {
+      const repetitions = new Repetitions(scope, this.#host);
+      const result =
+        builtIn[0] === '@plan'
+          ? repetitions.plan(builtIn[1], this.#deps.table.repetitions.get(builtIn[1]), context)
+          : controlTasks(tasks, repetitions, builtIn[2], builtIn[3], context);
+      const command = encodeWrites(builtIn[0], 0, encodeResult(result), scope.writes);
+      scope.checkSize(command.length);
+      return command;
+    }
     if (builtIn[0] === '@fire') {
       const task = takeTask(tasks, builtIn[1], context.time);
       if (task !== undefined) {

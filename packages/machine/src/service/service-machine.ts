@@ -1,3 +1,4 @@
+import { warnOfMisleadingTiming } from '@smalti/collections/cron';
 import { type ApplyContext, RejectCommand, SmaltiError, type Snapshot } from '@smalti/core';
 import {
   type Asker,
@@ -13,12 +14,14 @@ import {
   type ServiceStats,
   type TrackedQuery,
 } from '@smalti/core/internal';
-import type { CallKind } from '../call-input.ts';
+import { decodeText, encodeText } from '../binary-string.ts';
+import { type CallKind, outcomeOf } from '../call-input.ts';
+import { countKeysByMap } from '../diagnostics.ts';
 import { HandlerMachine } from '../handler-machine.ts';
-import { type HandlerTable, HIDDEN_PREFIX } from '../handler-table.ts';
+import { HIDDEN_PREFIX } from '../handler-table.ts';
 import { createState, HandlerScope, MapReader } from '../machine-map.ts';
 import type { CommandContext, MachineCommand, MachineDefinition, MachineQuery } from '../types.ts';
-import { encodeStored, valueCodec } from '../value-codec.ts';
+import { decodeStored, encodeStored, valueCodec } from '../value-codec.ts';
 import { loggableCommand, replicatedContext, toMachineCommand } from './before-switch.ts';
 import { CallCounts } from './call-counts.ts';
 import {
@@ -37,12 +40,14 @@ import {
   readSentAtIndex,
   type ServiceCall,
   type ServiceCommand,
+  serviceCall,
 } from './codecs.ts';
 import { toError, toFailure } from './failures.ts';
 import { LimitedRuns } from './limited-runs.ts';
 import { LiveReads, MarkingScope } from './live-reads.ts';
 import { isDeferred, QueryQueue } from './query-queue.ts';
 import { Form } from './raw-call.ts';
+import { Repetitions, type ServiceTable } from './repetitions.ts';
 import { createCommandTurns, NOT_RUN, Round } from './round.ts';
 import { decodeTaskCall, scheduledTasks } from './task-calls.ts';
 import { TaskRunner } from './task-runner.ts';
@@ -54,6 +59,7 @@ import { applyWrites } from './write-set.ts';
 const SWITCH_KEY = `${HIDDEN_PREFIX}service\0`;
 /** A Raft package that knows no services refuses this contract version. It would otherwise log calls that never run. */
 const SERVICE_CONTRACT_VERSION = 2;
+const MAX_PAGE_BYTES = 1024 * 1024;
 
 interface Attachment {
   readonly host: ServiceHost;
@@ -65,7 +71,7 @@ interface Attachment {
 
 /** One replica of a service applies logged writes, answers queries, and runs commands while its node leads. */
 export class ServiceMachine extends HandlerMachine implements ServiceHooks {
-  readonly #table: HandlerTable;
+  readonly #table: ServiceTable;
   readonly #liveReads = new LiveReads();
   #attachment: Attachment | null = null;
   #taskRunner: TaskRunner | null = null;
@@ -73,7 +79,7 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
   /** Caches whether the state has {@link SWITCH_KEY}. */
   #hasSwitchKey: boolean | undefined;
 
-  constructor(table: HandlerTable, codecs: MachineDefinition['codecs']) {
+  constructor(table: ServiceTable, codecs: MachineDefinition['codecs']) {
     super(table, codecs);
     this.#table = table;
     Object.assign(this.descriptor, { contractVersion: SERVICE_CONTRACT_VERSION, [SERVICE]: true });
@@ -86,6 +92,8 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
 
   attach(host: ServiceHost): void {
     this.close();
+    for (const [name, { timing }] of this.#table.repetitions)
+      warnOfMisleadingTiming({ client: host, where: `the repeating task ${name}` }, timing.spec);
     const runs = new LimitedRuns(host, this.diagnostics.warn);
     const queries = new QueryQueue(runs, {
       current: () => this.store,
@@ -137,14 +145,20 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
   }
 
   lead(leadership: Leadership): void {
-    const openTasks = () => new Tasks(new HandlerScope(this.store, this.diagnostics.warn));
-    this.#taskRunner = new TaskRunner(this.#table, this.#attached.runs, leadership, openTasks);
+    this.#taskRunner = new TaskRunner(this.#table, this.#attached.runs, leadership, {
+      openScope: () => new HandlerScope(this.store, this.diagnostics.warn),
+      logsWrites: () => this.logsWrites,
+    });
   }
 
   readonly scheduled = scheduledTasks;
 
   nextTaskAt(): number {
     return this.#taskRunner?.nextAt ?? 0;
+  }
+
+  runningActions(): number {
+    return this.#taskRunner?.runningActions ?? 0;
   }
 
   pauseMs(): number {
@@ -183,20 +197,68 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
   }
 
   stats(maxFailedTasks = 0): ServiceStats {
-    const { host, counts } = this.#attached;
+    const { counts } = this.#attached;
     const { maps, commands, actions } = this.#table;
     const scope = new HandlerScope(this.store, this.diagnostics.warn);
     const tasks = new Tasks(scope);
-    host.checkReads();
-    try {
+    return this.#readChecked(() => {
       const failed = tasks.list({ state: 'failed', limit: maxFailedTasks });
       return {
         maps: maps.map((name) => ({ name, keys: new MapReader(scope, name).size })),
         calls: counts.list(),
         scheduled: tasks.summarize([...commands.keys(), ...actions.keys()]),
         failedTasks: failed.map(({ key, name, attempts, error }) => ({ key, name, attempts, error })),
+        heldSince: tasks.heldSince,
         liveQueries: this.#liveReads.size,
       };
+    });
+  }
+
+  adminCall(kind: CallKind, name: string, input: Uint8Array): DefinedCall {
+    const denied = (text: string) => new SmaltiError('DENIED', text, { outcome: outcomeOf(kind) });
+    if (name.startsWith(HIDDEN_PREFIX))
+      throw denied(`${name} is reserved for Smalti: call a declared ${kind}`);
+    if (kind === 'command' && this.#table.actions.has(name))
+      throw denied(`${name} is an action, so only a handler can schedule it: call a command instead`);
+    return serviceCall(name, input, 0, '');
+  }
+
+  describe(): ReturnType<ServiceHooks['describe']> {
+    const { maps, commands, queries } = this.#table;
+    const sizes = this.#readChecked(() => countKeysByMap(this.createSnapshot()));
+    const names = [...new Set([...maps, ...sizes.keys()])].filter((name) => !name.startsWith(HIDDEN_PREFIX));
+    return {
+      maps: names.map((name) => ({ name, keys: sizes.get(name) ?? 0 })),
+      commands: [...commands.keys()],
+      queries: [...queries.keys()],
+    };
+  }
+
+  rows(
+    map: string,
+    { prefix = '', after, limit }: Parameters<ServiceHooks['rows']>[1],
+  ): ReturnType<ServiceHooks['rows']> {
+    const mapPrefix = `${encodeText(map)}\0`;
+    const low = mapPrefix + encodeText(prefix);
+    const from = after === undefined ? low : `${mapPrefix}${encodeText(after)}\0`;
+    return this.#readChecked(() => {
+      const rows: [string, unknown][] = [];
+      let bytes = 0;
+      for (const [key, value] of this.store.entries(from > low ? from : low, false)) {
+        if (!key.startsWith(low)) break;
+        if (rows.length >= limit || bytes >= MAX_PAGE_BYTES) return { rows, hasMore: true };
+        rows.push([decodeText(key.slice(mapPrefix.length)), decodeStored(value)]);
+        bytes += key.length + value.length;
+      }
+      return { rows, hasMore: false };
+    });
+  }
+
+  #readChecked<T>(read: () => T): T {
+    const { host } = this.#attached;
+    host.checkReads();
+    try {
+      return read();
     } finally {
       host.checkReads();
     }
@@ -295,7 +357,8 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
 
   #runQuery(call: ServiceCall, scope: HandlerScope): unknown {
     const builtIn = decodeTaskCall(call);
-    if (builtIn?.[0] === '@list') return new Tasks(scope).list(builtIn[1]);
+    if (builtIn?.[0] === '@list')
+      return new Repetitions(scope, this.#attachment?.host).listWithTasks(builtIn[1]);
     const operation = findOperation(this.#table, 'query', call);
     const input = checkedInput('query', call, pendingSchema(this.#table, call, operation));
     const state = createState(this.#table.maps, MapReader, scope);

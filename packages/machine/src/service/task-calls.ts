@@ -1,5 +1,5 @@
 // Handlers, members and the leader's task runner change tasks only through these calls, which run in the leader's rounds.
-import { type ApplyContext, SmaltiError } from '@smalti/core';
+import { type ApplyContext, RejectCommand, SmaltiError } from '@smalti/core';
 import { checkOptions } from '@smalti/core/internal';
 import { encodeText } from '../binary-string.ts';
 import { parseInput } from '../call-input.ts';
@@ -8,7 +8,8 @@ import { inputCodec } from '../value-codec.ts';
 import { OUTCOMES, outcomeOf } from './call-counts.ts';
 import { type ServiceCall, serviceCall } from './codecs.ts';
 import type { Failure } from './failures.ts';
-import { MAX_ERROR_LENGTH, maxUpdateBytes, type Task, type TaskRef, Tasks } from './tasks.ts';
+import { type Repetitions, repetitionName, type ServiceTable } from './repetitions.ts';
+import { MAX_ERROR_LENGTH, maxUpdateBytes, newTask, type Task, type TaskRef, Tasks } from './tasks.ts';
 import type { ScheduledTask, ServiceContext, ServiceDefinition, TaskListOptions } from './types.ts';
 import type { WriteSet } from './write-set.ts';
 
@@ -16,7 +17,19 @@ const MAX_KEY_BYTES = 1024;
 const MAX_LISTED_TASKS = 1000;
 const DEFERRAL_MS = 1000;
 
-/** Each built-in call has this input. All but `@list` return false, and write nothing, if their task is not in the expected state. */
+/** The caller of `runNow` gets these reasons and messages. */
+const RUN_REFUSALS = {
+  held: 'the tasks are on hold: release them first, with smalti release-tasks or scheduled.release()',
+  running: 'an attempt may still be running: wait for its result, or for its timeoutMs',
+  'piled-up': 'too many occurrences of its repetition are pending: run or cancel those first',
+};
+/** A leader of release 0.6.0 takes the first input of `@control` for a task, finds none, and returns false. */
+const NO_TASK = { key: '', id: '' };
+
+type ControlVerb = 'hold' | 'release' | 'cancel' | 'run';
+type ControlResult = 'done' | 'missing' | keyof typeof RUN_REFUSALS;
+
+/** Each built-in call has this input. All but `@list` and `@control` return false, and write nothing, if their task is not in the expected state. */
 export interface TaskInputs {
   /** Deletes the task and runs its command, in one write set. */
   '@fire': [task: TaskRef];
@@ -27,6 +40,9 @@ export interface TaskInputs {
   /** Postpones a task that could not run, and refunds its claim. */
   '@defer': [task: TaskRef];
   '@retry': [key: string];
+  /** Plans a repetition, and returns warnings. */
+  '@plan': [name: string];
+  '@control': [task: typeof NO_TASK, verb: ControlVerb, key: string];
   '@list': [options: TaskListOptions];
 }
 
@@ -45,6 +61,7 @@ export function decodeTaskCall({ name, input, flags }: ServiceCall): TaskCall | 
 /** Implements the first half of `@fire`. Returns the task if its command must run. */
 export function takeTask(tasks: Tasks, ref: TaskRef, time: number): Task | undefined {
   const task = tasks.find(ref);
+  if (tasks.heldSince !== null) return undefined;
   if (task === undefined || /* mark: fire-time */ time < task.dueAt) return undefined;
   /* mark: fire-deletes-task */ tasks.delete(task.key);
   return task;
@@ -64,7 +81,7 @@ export function updateTask(tasks: Tasks, call: TaskCall, time: number): boolean 
   const { attempts } = task;
   switch (call[0]) {
     case '@claim':
-      if (time < task.nextAt) return false;
+      if (time < task.nextAt || tasks.heldSince !== null) return false;
       tasks.claim(task, /* mark: claim-lease */ after(call[2]));
       return true;
     case '@defer':
@@ -83,6 +100,39 @@ export function updateTask(tasks: Tasks, call: TaskCall, time: number): boolean 
   }
 }
 
+/** Implements `@control`. It returns false for the verb of a later release. */
+export function controlTasks(
+  tasks: Tasks,
+  repetitions: Repetitions,
+  verb: ControlVerb,
+  key: string,
+  context: ApplyContext,
+): ControlResult | false {
+  const now = Math.floor(context.time);
+  switch (verb) {
+    case 'hold':
+      tasks.heldSince ??= now;
+      return 'done';
+    case 'release':
+      tasks.heldSince = null;
+      return 'done';
+    case 'cancel':
+      return tasks.delete(key) ? 'done' : repetitions.control(verb, key, context);
+    case 'run': {
+      if (tasks.heldSince !== null) return 'held';
+      const task = tasks.get(key);
+      if (task === undefined) return repetitions.control(verb, key, context);
+      if (task.nextAt === null) return updateTask(tasks, ['@retry', key], now) && 'done';
+      if (task.nextAt <= now) return 'done';
+      if (tasks.openClaims(task) > 0) return 'running';
+      tasks.set({ ...task, dueAt: Math.min(task.dueAt, now), nextAt: now });
+      return 'done';
+    }
+    default:
+      return false;
+  }
+}
+
 /** Returns the name and the outcome of an update's entry. The metrics count the attempts of an action by them. */
 export function labelUpdate(table: HandlerTable, call: TaskCall): [name: string, outcome: number] {
   if (call[0] !== '@done' || !table.actions.has(call[1].name)) return [call[0], 0];
@@ -92,30 +142,34 @@ export function labelUpdate(table: HandlerTable, call: TaskCall): [name: string,
 
 /** Returns the functions with which one run of a handler changes tasks. */
 export function taskFunctions(
-  { commands, actions }: HandlerTable,
+  { commands, actions, repetitions }: ServiceTable,
   scope: WriteSet,
-  { at, time }: ApplyContext,
+  context: ApplyContext,
 ): Pick<ServiceContext, 'schedule' | 'cancel'> {
   let count = 0;
   return {
     schedule(key, delayMs, name, value) {
-      checkKey(key);
+      if (repetitions.has(repetitionName(checkKey(key))))
+        throw invalid(
+          `the task key ${key}`,
+          'outside the keys of repeating tasks, which start with @repeat/',
+        );
       if (!commands.has(name) && !actions.has(name))
         throw new TypeError(`cannot schedule ${String(name)}: declare a command or an action with this name`);
       if (typeof delayMs !== 'number')
         throw new TypeError(
           `cannot schedule ${name} with the delay ${String(delayMs)}, whose type is ${typeof delayMs}: pass a number of milliseconds, such as 5_000 for five seconds`,
         );
-      const dueAt = Math.ceil(time) + Math.ceil(Math.max(0, delayMs));
+      const dueAt = Math.ceil(context.time) + Math.ceil(Math.max(0, delayMs));
       if (!Number.isSafeInteger(dueAt))
         throw new RangeError(
           `cannot schedule ${name} with the delay ${delayMs}: pass a number of milliseconds that keeps the due time below 2 ** 53`,
         );
-      const [id, input] = [`${at.index}.${count++}.${time}`, inputCodec.encode(value)];
+      const input = inputCodec.encode(value);
       const schema = commands.get(name)?.schema;
       const parsed = schema && parseInput({ kind: 'command', name, schema }, input, false);
       if (parsed instanceof SmaltiError) throw new TypeError(`cannot schedule ${name}: ${parsed.message}`);
-      const task = { key, id, name, input, dueAt, nextAt: dueAt, attempts: 0, error: null };
+      const task = newTask({ key, name, input, dueAt }, context, count++);
       scope.checkSize(maxUpdateBytes(task));
       new Tasks(scope).set(task);
     },
@@ -135,7 +189,28 @@ export const scheduledTasks: ServiceDefinition['scheduled'] = (group) => ({
     return result as ScheduledTask[];
   },
   retry: async (key) => (await group.execute(encodeTaskCall('@retry', checkKey(key)))).result === true,
+  cancel: (key) => sendControl(group, 'cancel', key),
+  runNow: (key) => sendControl(group, 'run', key),
+  hold: async () => void (await sendControl(group, 'hold', '')),
+  release: async () => void (await sendControl(group, 'release', '')),
 });
+
+async function sendControl(
+  group: Parameters<typeof scheduledTasks>[0],
+  verb: ControlVerb,
+  key: string,
+): Promise<boolean> {
+  const result = (await group.execute(encodeTaskCall('@control', NO_TASK, verb, checkKey(key)))).result as
+    | ControlResult
+    | false;
+  if (result === 'done' || result === 'missing') return result === 'done';
+  if (result === false) {
+    const text = `cannot ${verb} tasks, because the leader runs release 0.6.0: upgrade all members first`;
+    throw new SmaltiError('VERSION_MISMATCH', text, { outcome: 'not-applied' });
+  }
+  const text = `cannot run the task ${JSON.stringify(key)} now, because ${RUN_REFUSALS[result]}`;
+  throw new SmaltiError('REJECTED', text, { outcome: 'not-applied', cause: new RejectCommand(result, text) });
+}
 
 function checkKey(key: string): string {
   if (typeof key !== 'string') throw invalid(`a task key of the type ${typeof key}`, 'a string');

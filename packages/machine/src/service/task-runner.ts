@@ -1,12 +1,15 @@
 import { onAbort, RejectCommand, SmaltiError, type Timer } from '@smalti/core';
 import { type Leadership, runDetached, ServiceReason, wasTerminated } from '@smalti/core/internal';
-import type { Action, HandlerTable } from '../handler-table.ts';
+import type { Action } from '../handler-table.ts';
+import type { HandlerScope } from '../machine-map.ts';
 import { inputCodec } from '../value-codec.ts';
+import { ActionCalls } from './action-calls.ts';
 import { type ServiceCall, serviceCall } from './codecs.ts';
 import { type Failure, toFailure } from './failures.ts';
 import type { LimitedRuns } from './limited-runs.ts';
+import { Repetitions, type ServiceTable } from './repetitions.ts';
 import { encodeTaskCall, type TaskCall } from './task-calls.ts';
-import { MAX_ERROR_LENGTH, type PendingTask, type Task, type TaskRef, type Tasks } from './tasks.ts';
+import { MAX_ERROR_LENGTH, type PendingTask, type Task, type TaskRef, Tasks } from './tasks.ts';
 
 const MAX_FIRINGS = 256;
 /** Commands fire in the order of their times. After this long, other commands overtake the one that holds up its batch. */
@@ -29,6 +32,13 @@ const RETRY_MS = 100;
 /** Group time can jump, and a version can become active, without a write to a task. */
 const MAX_SLEEP_MS = 1000;
 const MAX_CHAIN_LENGTH = 100;
+/** A plan that was rejected, for example for its size, is tried again after this time. */
+const PLAN_RETRY_MS = 10_000;
+
+interface ReplicaState {
+  openScope(): HandlerScope;
+  logsWrites(): boolean;
+}
 
 interface LongStarts {
   readonly totalMs: number;
@@ -38,14 +48,19 @@ interface LongStarts {
 /** Sums the recent long starts of each action. The key is the watchdog, of which a process has one. */
 const longStarts = new WeakMap<object, Map<string, LongStarts>>();
 
-/** Fires the due commands and runs the due actions, for one term of this node's leadership. */
+/** Plans the repetitions, fires the due commands and runs the due actions, for one term of this node's leadership. */
 export class TaskRunner {
   /** Implements `TaskHooks.nextTaskAt`. */
   nextAt = 0;
-  readonly #table: HandlerTable;
+  readonly #table: ServiceTable;
   readonly #runs: LimitedRuns;
   readonly #leadership: Leadership;
-  readonly #openTasks: () => Tasks;
+  readonly #state: ReplicaState;
+  /** The repetitions whose plans are in flight. */
+  readonly #planning = new Set<string>();
+  /** The group times before which rejected plans are not sent again. */
+  readonly #planRetries = new Map<string, number>();
+  #wasHeld = false;
   /** The names of the actions in flight, by the ids of their tasks. */
   readonly #running = new Map<string, string>();
   /** The id of the suspect action that is in flight. */
@@ -63,13 +78,17 @@ export class TaskRunner {
   #isPollDue = false;
   #timer: Timer | undefined;
 
-  constructor(table: HandlerTable, runs: LimitedRuns, leadership: Leadership, openTasks: () => Tasks) {
+  constructor(table: ServiceTable, runs: LimitedRuns, leadership: Leadership, state: ReplicaState) {
     this.#table = table;
     this.#runs = runs;
     this.#leadership = leadership;
-    this.#openTasks = openTasks;
+    this.#state = state;
     onAbort([leadership.signal], () => this.#timer?.cancel());
     this.#pollSoon();
+  }
+
+  get runningActions(): number {
+    return this.#running.size;
   }
 
   /** May be called while the state is changing. */
@@ -95,15 +114,66 @@ export class TaskRunner {
     this.#timer?.cancel();
     if (this.#leadership.signal.aborted) return;
     try {
-      this.#startDueTasks(this.#leadership.time());
+      const now = this.#leadership.time();
+      const nextAt = this.#checkHold()
+        ? Number.POSITIVE_INFINITY
+        : Math.min(this.#planRepetitions(now), this.#startDueTasks(now));
+      if (Number.isFinite(nextAt)) this.#pollAfter(Math.min(Math.ceil(nextAt - now), MAX_SLEEP_MS));
+      this.nextAt = this.#isBusy ? 0 : nextAt;
+      if (!this.#isBusy) this.#leadership.onIdle?.(nextAt);
     } catch {
       // The state is unreadable until the runtime has repaired it.
       this.#pollAfter(RETRY_MS);
     }
   }
 
-  /** Reads only the declared names, so a task that this code lacks waits at no cost. */
-  #startDueTasks(now: number): void {
+  get #isBusy(): boolean {
+    return this.#isFiring || this.#slowBatches.size + this.#running.size + this.#planning.size > 0;
+  }
+
+  /** Returns true during a hold, and logs each hold that this leader finds. */
+  #checkHold(): boolean {
+    const since = this.#read((tasks) => tasks.heldSince);
+    if (since !== null && !this.#wasHeld) {
+      const text = `the tasks have been on hold since ${new Date(since).toISOString()}, so none starts: release them with smalti release-tasks or scheduled.release()`;
+      this.#runs.faults.warnOfTasks(`hold ${since}`, text);
+    }
+    this.#wasHeld = since !== null;
+    return this.#wasHeld;
+  }
+
+  /** Sends the plans that are due, and returns the group time of the next one. */
+  #planRepetitions(now: number): number {
+    let nextAt = Number.POSITIVE_INFINITY;
+    for (const [name, declared] of this.#table.repetitions) {
+      if (!this.#state.logsWrites()) return now + MAX_SLEEP_MS;
+      if (this.#planning.has(name)) continue;
+      const planAt = this.#read((_, scope) => new Repetitions(scope, this.#runs.host).planAt(name, declared));
+      const at = Math.max(planAt, this.#planRetries.get(name) ?? 0);
+      if (at > now) nextAt = Math.min(nextAt, at);
+      else this.#track(() => this.#plan(name));
+    }
+    return nextAt;
+  }
+
+  async #plan(name: string): Promise<void> {
+    const warn = (text: string) => this.#runs.faults.warnOfTasks(name, `the repeating task ${name}: ${text}`);
+    this.#planning.add(name);
+    try {
+      const { result } = await this.#leadership.execute(encodeTaskCall('@plan', name), 0);
+      if (Array.isArray(result) && result.length > 0) warn(result.join('; '));
+    } catch (error) {
+      const { cause } = error as Error;
+      if (!(cause instanceof RejectCommand)) throw error;
+      this.#planRetries.set(name, this.#leadership.time() + PLAN_RETRY_MS);
+      warn(`planning has failed, and will be retried: ${cause.message}`);
+    } finally {
+      this.#planning.delete(name);
+    }
+  }
+
+  /** Returns the group time of the next task. It reads only the declared names, so a task that this code lacks waits at no cost. */
+  #startDueTasks(now: number): number {
     let nextAt = Number.POSITIVE_INFINITY;
     let isChainHeld = false;
     const suspects: PendingTask[] = [];
@@ -129,6 +199,7 @@ export class TaskRunner {
       if (due.length === 0) this.#isFirstBatch = false;
       else this.#track(() => this.#fireBatch(due.sort((a, b) => a.nextAt - b.nextAt).slice(0, MAX_FIRINGS)));
     }
+    if (this.#leadership.isDraining?.()) return Math.min(nextAt, now + RETRY_MS);
     const dueActions = [...this.#table.actions.keys()].flatMap((name) => readDue(name, this.#freeRuns(name)));
     const [suspect] = suspects.sort((a, b) => a.nextAt - b.nextAt);
     if (suspect !== undefined && this.#suspectId === null) {
@@ -137,11 +208,8 @@ export class TaskRunner {
     }
     for (const task of dueActions) if (this.#freeRuns(task.name) > 0) this.#startAction(task);
     if (isChainHeld) nextAt = Math.min(nextAt, now + MAX_SLEEP_MS);
-    if (Number.isFinite(nextAt)) this.#pollAfter(Math.min(Math.ceil(nextAt - now), MAX_SLEEP_MS));
-    const isBusy = this.#isFiring || this.#slowBatches.size > 0 || this.#running.size > 0;
-    if (!isBusy && !isChainHeld) this.#chain = null;
-    this.nextAt = isBusy ? 0 : nextAt;
-    if (!isBusy) this.#leadership.onIdle?.(nextAt);
+    else if (!this.#isBusy) this.#chain = null;
+    return nextAt;
   }
 
   /**
@@ -244,7 +312,8 @@ export class TaskRunner {
 
   async #fire(task: TaskRef): Promise<void> {
     try {
-      await this.#send('@fire', task);
+      const isFired = await this.#send('@fire', task);
+      if (!isFired && task.attempts > 0 && this.#checkHold()) await this.#send('@defer', task);
     } catch (error) {
       const { cause } = error as Error;
       if (!(cause instanceof RejectCommand)) throw error;
@@ -281,6 +350,8 @@ export class TaskRunner {
     if (signal.aborted) return;
     const task = this.#read((tasks) => tasks.find(claimed));
     if (task === undefined) return;
+    if (this.#checkHold() || this.#leadership.isDraining?.())
+      return void (await this.#send('@defer', claimed));
     const failure = await this.#runAction(task, action);
     if (failure === null) return void (await this.#send('@done', claimed, null, null));
     this.#runs.faults.report(task.name, { frames: '', ...failure }, task.key);
@@ -309,12 +380,16 @@ export class TaskRunner {
 
   /** Resolves with null for a success, and rejects when the leadership ends. */
   #runAction(
-    { id, name, input, attempts: attempt }: Task,
+    { key, id, name, input, attempts: attempt }: Task,
     { run, timeoutMs }: Action,
   ): Promise<Failure | null> {
     const { clock } = this.#runs.host;
     const controller = new AbortController();
     const { signal } = controller;
+    const calls = new ActionCalls(this.#table, this.#leadership, signal, (called, error) => {
+      const failure = toFailure(`the action ${name} did not await its call of ${called}, which`, error);
+      this.#runs.faults.report(name, { frames: '', ...failure }, key);
+    });
     let timer: Timer;
     let unlisten: () => void;
     return new Promise<Failure | null>((resolve, reject) => {
@@ -332,7 +407,7 @@ export class TaskRunner {
       });
       const start = async (): Promise<void> => {
         try {
-          await run(inputCodec.decode(input), { id, attempt, signal });
+          await run(inputCodec.decode(input), { id, attempt, signal, ...calls.functions });
           resolve(null);
         } catch (thrown) {
           resolve(toFailure(`the action ${name}`, thrown));
@@ -343,6 +418,7 @@ export class TaskRunner {
     }).finally(() => {
       timer.cancel();
       unlisten();
+      return calls.end();
     });
   }
 
@@ -374,9 +450,10 @@ export class TaskRunner {
     return (await this.#leadership.execute(encodeTaskCall(...call), session)).result === true;
   }
 
-  #read<T>(read: (tasks: Tasks) => T): T {
+  #read<T>(read: (tasks: Tasks, scope: HandlerScope) => T): T {
     try {
-      return read(this.#openTasks());
+      const scope = this.#state.openScope();
+      return read(new Tasks(scope), scope);
     } finally {
       this.#runs.host.checkReads();
     }

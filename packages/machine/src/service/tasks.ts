@@ -1,4 +1,5 @@
-// The keys and values of these two hidden maps are stored in logs and checkpoints, so released nodes must be able to read them.
+// The keys and values of these hidden maps are stored in logs and checkpoints, so released nodes must be able to read them.
+import type { ApplyContext } from '@smalti/core';
 import type { ServiceStats } from '@smalti/core/internal';
 import { encodeText } from '../binary-string.ts';
 import { type HandlerScope, MapWriter, PREFIX_END } from '../machine-map.ts';
@@ -8,9 +9,14 @@ import type { ScheduledTask, TaskListOptions } from './types.ts';
 import type { Writes } from './write-set.ts';
 
 /** Holds a {@link Row} under the key of each task. */
-const TASKS_MAP = '@tasks';
+export const TASKS_MAP = '@tasks';
 /** Indexes the pending tasks by name and time, and the failed tasks both by key and by name. */
-const DUE_MAP = '@due';
+export const DUE_MAP = '@due';
+/** Has the value `[sinceGroupTime]` under the empty key while no task may start. */
+export const HOLD_MAP = '@hold';
+/** Has a row for each repetition, under the name of its command or action. */
+export const REPEAT_MAP = '@repeat';
+export const DEFAULT_LISTED_TASKS = 100;
 const TIME_DIGITS = 14;
 
 export interface Task extends Omit<ScheduledTask, 'input' | 'state'> {
@@ -52,11 +58,29 @@ export class Tasks {
     this.#index = new MapWriter(scope, DUE_MAP);
   }
 
+  /** The group time since which the tasks are on hold, or null. */
+  get heldSince(): number | null {
+    return (new MapWriter(this.#scope, HOLD_MAP).get('') as [number] | undefined)?.[0] ?? null;
+  }
+
+  set heldSince(time: number | null) {
+    const hold = new MapWriter(this.#scope, HOLD_MAP);
+    if (time === null) hold.delete('');
+    else hold.set('', [time]);
+  }
+
   get(key: string): Task | undefined {
-    const row = this.#rows.get(key) as Row | undefined;
-    if (row === undefined) return undefined;
-    const [id, name, input, dueAt, nextAt, attempts, error] = row;
-    return { key, id, name, input, dueAt, nextAt, attempts, error };
+    const row = this.#rows.get(key);
+    return row === undefined ? undefined : toTask(key, row);
+  }
+
+  withPrefix(prefix: string): Task[] {
+    return Array.from(this.#rows.scan({ prefix }), ([key, row]) => toTask(key, row));
+  }
+
+  /** Returns {@link PendingTask.openClaims} for a pending task. */
+  openClaims(task: Task): number {
+    return (this.#index.get(indexKeys(task)[0] as string) as DueValue)[2] ?? 0;
   }
 
   /** Returns undefined if the task has ended, or was replaced or claimed since the reference was read. */
@@ -68,16 +92,14 @@ export class Tasks {
 
   /** Counts an attempt of a pending task, which is due again when its lease ends. */
   claim(task: Task, leaseEnd: number | null): void {
-    const [, , openClaims = 0] = this.#index.get(indexKeys(task)[0] as string) as DueValue;
-    this.set({ ...task, attempts: task.attempts + 1, nextAt: leaseEnd }, openClaims + 1);
+    this.set({ ...task, attempts: task.attempts + 1, nextAt: leaseEnd }, this.openClaims(task) + 1);
   }
 
   set(task: Task, openClaims = 0): void {
     const { key, id, name, input, dueAt, nextAt, attempts, error } = task;
     this.delete(key);
     this.#rows.set(key, [id, name, input, dueAt, nextAt, attempts, error] satisfies Row);
-    const due: DueValue = openClaims === 0 ? [id, attempts] : [id, attempts, openClaims];
-    for (const each of indexKeys(task)) this.#index.set(each, nextAt === null ? null : due);
+    for (const [each, due] of indexRows(task, openClaims)) this.#index.set(each, due);
   }
 
   delete(key: string): boolean {
@@ -115,7 +137,7 @@ export class Tasks {
     return [...named, others];
   }
 
-  list({ state, after, limit = 100 }: TaskListOptions): ScheduledTask[] {
+  list({ state, after, limit = DEFAULT_LISTED_TASKS }: TaskListOptions): ScheduledTask[] {
     const [map, prefix] = state === 'failed' ? [this.#index, 'f'] : [this.#rows, ''];
     const from = after === undefined ? prefix : `${prefix}${after}\0`;
     return Array.from(map.scan({ prefix, from, limit }), ([key]) => {
@@ -125,8 +147,24 @@ export class Tasks {
   }
 }
 
+/** @param count tells apart the tasks that one entry creates. */
+export function newTask(
+  given: Pick<Task, 'key' | 'name' | 'input' | 'dueAt'>,
+  { at, time }: ApplyContext,
+  count: number,
+): Task {
+  return { ...given, id: `${at.index}.${count}.${time}`, nextAt: given.dueAt, attempts: 0, error: null };
+}
+
+export function toTask(key: string, row: unknown): Task {
+  const [id, name, input, dueAt, nextAt, attempts, error] = row as Row;
+  return { key, id, name, input, dueAt, nextAt, attempts, error };
+}
+
 export function changesTasks({ keys }: Writes): boolean {
-  return keys.some(([key]) => key.startsWith(DUE_MAP));
+  return keys.some(
+    ([key]) => key.startsWith(DUE_MAP) || key.startsWith(HOLD_MAP) || key.startsWith(REPEAT_MAP),
+  );
 }
 
 /** A stored error has at most this many characters. */
@@ -136,6 +174,12 @@ export const MAX_ERROR_LENGTH = 1000;
 export function maxUpdateBytes({ key, name, input }: Task): number {
   const framingBytes = 256;
   return input.length + 4 * encodeText(key + name).length + 3 * MAX_ERROR_LENGTH + framingBytes;
+}
+
+export function indexRows(task: Task, openClaims = 0): [key: string, value: DueValue | null][] {
+  const { id, attempts, nextAt } = task;
+  const due: DueValue = openClaims === 0 ? [id, attempts] : [id, attempts, openClaims];
+  return indexKeys(task).map((key) => [key, nextAt === null ? null : due]);
 }
 
 function indexKeys({ key, name, nextAt }: Task): string[] {

@@ -1,3 +1,4 @@
+import type { Interval } from '@smalti/collections';
 import type {
   Checked,
   CommandContext,
@@ -58,7 +59,7 @@ export interface ServiceContext extends QueryContext, CommandContext {
   cancel(key: string): boolean;
 }
 
-/** An action receives this context. */
+/** This part of a {@link ServiceActionContext} describes the attempt. */
 export interface ActionContext {
   /** All attempts of a task have the same id, so it can serve as an idempotency key. */
   readonly id: string;
@@ -68,11 +69,50 @@ export interface ActionContext {
   readonly signal: AbortSignal;
 }
 
-type ActionHandler = (input: never, context: ActionContext) => unknown;
+/** An input has the type that its schema accepts. The types of the handlers are not known yet where an action is declared. */
+type ActionCall<Schema> =
+  Schema extends InputSchema<infer Input, unknown>
+    ? (...input: undefined extends Input ? [input?: Input] : [input: Input]) => Promise<unknown>
+    : { call(input?: unknown): Promise<unknown> }['call'];
 
-interface ActionOptions {
+/**
+ * An action receives this context. Its calls keep their order, have a null `caller`, and fail like those of a member. Once `signal` has
+ * aborted or the action has returned, new calls fail with `ABORTED`; earlier ones may still commit.
+ */
+export interface ServiceActionContext<
+  CommandSchemas = Record<string, unknown>,
+  QuerySchemas = Record<string, unknown>,
+> extends ActionContext {
+  /** Each function calls its command, which may be internal. An action can run twice, so pass `id`, and let the command ignore a known one. */
+  readonly commands: { readonly [Name in keyof CommandSchemas]: ActionCall<CommandSchemas[Name]> };
+  /** Each function runs its query. The read is linearizable. */
+  readonly queries: { readonly [Name in keyof QuerySchemas]: ActionCall<QuerySchemas[Name]> };
+}
+
+/** Declares when a command or an action repeats, in {@link ServiceDeclaration.repeat}. */
+export interface Repetition {
+  /** A cron expression such as `0 3 * * *`, or an interval such as `@every 90m`. */
+  readonly schedule: string | Interval;
+  /** Each run receives this plain data. */
+  readonly input?: unknown;
+  /** The IANA time zone of a cron expression, such as `Europe/Berlin`. Default: `UTC`. */
+  readonly timeZone?: string;
+  /** After an outage or a hold, `once` runs one task for all missed occurrences, and `skip` runs none. Default: `once`. */
+  readonly missed?: 'once' | 'skip';
+  /** An occurrence counts as missed after this many milliseconds, at least 1,000. Default: 60,000. */
+  readonly graceMs?: number;
+}
+
+type ActionHandler<Context> = (input: never, context: Context) => unknown;
+type Actions<Context> = Readonly<Record<string, ActionHandler<Context> | ActionOptions<Context>>>;
+/** Gives each handler's name its schema, or `unknown`. */
+type SchemasOf<Names extends PropertyKey, Schemas> = {
+  [Name in Names]: Name extends keyof Schemas ? Schemas[Name] : unknown;
+};
+
+interface ActionOptions<Context> {
   /** Runs one attempt with the task's input. The attempt fails if the function throws or rejects. A returned value is ignored. */
-  readonly run: ActionHandler;
+  readonly run: ActionHandler<Context>;
   /** The task fails after this many attempts, including those that a leader change has interrupted or prevented. Default: 10. */
   readonly maxAttempts?: number;
   /** The time limit of one attempt. After a leader change, the next attempt waits for the rest of it, and 5 seconds. Default: 30,000. */
@@ -81,9 +121,9 @@ interface ActionOptions {
 
 /** A task is a scheduled command or action that has not succeeded yet. */
 export interface ScheduledTask {
-  /** The key that was passed to `schedule`. */
+  /** The key that was passed to `schedule`, or `@repeat/NAME/TIME` for an occurrence of a repeating task. */
   readonly key: string;
-  /** The id that all attempts of the task share. */
+  /** The id that all attempts of the task share. It is empty for the next occurrence of a repeating task. */
   readonly id: string;
   /** The name of the command or action. */
   readonly name: string;
@@ -111,7 +151,7 @@ export interface TaskListOptions {
   readonly limit?: number | undefined;
 }
 
-/** Members inspect and retry the tasks of a service through this interface, which is {@link ServiceMember.scheduled}. */
+/** This part of {@link TaskControls} lists and retries the tasks of a service. */
 export interface ScheduledTasks {
   /**
    * Resolves with the pending and failed tasks in the order of their keys, by default the first 100. `list({ state: 'failed' })` selects
@@ -125,6 +165,27 @@ export interface ScheduledTasks {
    * @throws SmaltiError `REJECTED` until `logWritesSince` is active.
    */
   retry(key: string): Promise<boolean>;
+}
+
+/**
+ * Members manage the tasks of a service through this interface, which is {@link ServiceMember.scheduled}. Its own methods throw
+ * `VERSION_MISMATCH` while a node of release 0.6.0 leads.
+ */
+export interface TaskControls extends ScheduledTasks {
+  /**
+   * Removes a pending or failed task, and resolves with true if it existed. An attempt that has started keeps running. A repeating task
+   * skips the one occurrence that has this key.
+   */
+  cancel(key: string): Promise<boolean>;
+  /**
+   * Makes a pending or failed task due now, and resolves with true if it exists. The task does not run again at its original time.
+   * @throws SmaltiError `REJECTED` during a hold, and while an attempt may be running.
+   */
+  runNow(key: string): Promise<boolean>;
+  /** Keeps all tasks from starting until {@link release}, across restarts and leader changes. Running actions finish, and `schedule` works. */
+  hold(): Promise<void>;
+  /** Ends a hold, so that the due tasks start. */
+  release(): Promise<void>;
 }
 
 type ServiceCommandHandler<State, Input> = (
@@ -168,7 +229,15 @@ type ServiceQueries<State, Schemas> = {
 };
 
 /** `defineService` takes this argument. */
-export interface ServiceDeclaration<State, Commands, Queries, CommandSchemas, QuerySchemas> {
+export interface ServiceDeclaration<
+  State,
+  Commands,
+  Queries,
+  CommandSchemas,
+  QuerySchemas,
+  CommandNames extends PropertyKey = never,
+  QueryNames extends PropertyKey = never,
+> {
   /** Identifies the service, such as `example.com/shop`. It is part of the group id, so it can never change. */
   readonly name: string;
   /** The newest machine version that this code supports. Raise it only to store values that older code cannot read. Default: 1. */
@@ -197,17 +266,32 @@ export interface ServiceDeclaration<State, Commands, Queries, CommandSchemas, Qu
    * Handlers that change the state. They must be synchronous, and must have no effects outside the state. `defineService` throws
    * `BAD_OPTION` for an `async` handler.
    */
-  readonly commands: Commands & ServiceCommands<State, CommandSchemas> & Checked<Commands>;
+  readonly commands: Commands &
+    ServiceCommands<State, CommandSchemas> &
+    Checked<Commands> &
+    Record<CommandNames, unknown>;
   /** Handlers that read the state. They must be synchronous. `defineService` throws `BAD_OPTION` for an `async` handler. */
-  readonly queries?: Queries & ServiceQueries<State, QuerySchemas> & Checked<Queries>;
+  readonly queries?: Queries &
+    ServiceQueries<State, QuerySchemas> &
+    Checked<Queries> &
+    Record<QueryNames, unknown>;
   /**
-   * Asynchronous functions with outside effects, which only `schedule` can start. The leader runs a task at least once, and 16 tasks of
+   * Asynchronous functions with outside effects, which `schedule` or `repeat` starts. The leader runs a task at least once, and 16 tasks of
    * each action at a time. After a failure it backs off for a second, doubling up to five minutes. Code before the first `await` has a
    * [time limit](docs/reference/services.md#limits), but nothing can end a loop after that.
    *
    * An action with options is `{ run, maxAttempts, timeoutMs }`. No command may share the name of an action.
    */
-  readonly actions?: Readonly<Record<string, ActionHandler | ActionOptions>>;
+  readonly actions?: Actions<
+    NoInfer<
+      ServiceActionContext<SchemasOf<CommandNames, CommandSchemas>, SchemasOf<QueryNames, QuerySchemas>>
+    >
+  >;
+  /**
+   * Runs commands or actions by a cron expression or an interval, such as `{ purge: '0 3 * * *', poll: '@every 90s' }`. Each occurrence
+   * becomes a task, whatever the outcome of the last one. The reference has the [rules](docs/reference/services.md#repeating-tasks).
+   */
+  readonly repeat?: Readonly<Record<string, string | Repetition>>;
 }
 
 /** Members are trusted, so they may name the caller of their calls. */
@@ -257,7 +341,7 @@ export interface ServiceDefinition<Commands = unknown, Queries = unknown>
   scheduled(group: {
     execute(command: MachineCommand): Promise<{ readonly result: unknown }>;
     query(query: MachineQuery, consistency: 'strong'): Promise<{ readonly result: unknown }>;
-  }): ScheduledTasks;
+  }): TaskControls;
 }
 
 /**

@@ -94,6 +94,7 @@ export interface GroupComponents extends GroupContext {
 
 /** The components that exist once this node belongs to a cluster. */
 export interface ReplicaComponents {
+  readonly ancestry: { readonly leadMs: number | null };
   readonly genesisEntry: GenesisEntry;
   readonly driver: Driver;
   readonly applier: Applier;

@@ -31,6 +31,8 @@ export function createServiceHost(group: GroupComponents): ServiceHost {
     maxCommandBytes: group.limits.maxCommandBytes,
     version: () => group.replica?.applier.version.current ?? 1,
     applied: () => group.applied(),
+    // The lead is unknown only while the state is unreadable, and `checkReads` then discards the work.
+    leadMs: () => group.replica?.ancestry.leadMs ?? 0,
     freeBytes() {
       const { full, tightest } = group.memory;
       return full.length > 0 ? 0 : Math.max(0, tightest?.bytes ?? Number.POSITIVE_INFINITY);
@@ -63,12 +65,22 @@ export class ServiceLeadership {
     this.#current = { term: driver.term, controller: new AbortController() };
     const { signal } = this.#current.controller;
     const handles = new Map<number, Handle<unknown, unknown, unknown>>();
+    // Attempts reuse handles, because a client session for each would evict the sessions of clients.
+    const idleHandles: Handle<unknown, unknown, unknown>[] = [];
     signal.addEventListener('abort', () => {
-      for (const handle of handles.values()) void handle.close();
+      for (const handle of [...handles.values(), ...idleHandles]) void handle.close();
     });
     this.#service.lead({
       signal,
       time: () => driver.groupTime,
+      openHandle: () => {
+        const handle = idleHandles.pop() ?? new Handle(this.#group);
+        return {
+          execute: (command) => handle.execute(command, { signal }),
+          query: (query) => handle.query(query, 'strong', { signal }),
+          close: () => void (signal.aborted ? handle.close() : idleHandles.push(handle)),
+        };
+      },
       execute: (command, session) => {
         const handle = handles.get(session) ?? new Handle(this.#group);
         handles.set(session, handle);

@@ -16,7 +16,7 @@ import type {
   MachineQuery,
   ServiceDefinition,
 } from '@smalti/machine';
-import type { CallerOptions, ScheduledTasks } from '@smalti/machine/internal';
+import type { CallerOptions, TaskControls } from '@smalti/machine/internal';
 import type { MemberOptions } from '@smalti/node';
 import { nodePlatform, toLogger } from '@smalti/platform-node';
 import { Simulation } from '@smalti/simulator';
@@ -62,8 +62,8 @@ export class TestService<Commands, Queries> {
   readonly commands: CallsOf<Commands, CallOptions & CallerOptions>;
   /** Each function runs its query, and resolves with the result of the handler. */
   readonly queries: CallsOf<Queries, ReadOptions & CallerOptions>;
-  /** Lists the tasks that handlers have scheduled, and retries failed ones. */
-  readonly scheduled: ScheduledTasks;
+  /** Lists, retries, cancels, runs and holds the scheduled tasks. */
+  readonly scheduled: TaskControls;
   /** Commands receive this value as `time`, in milliseconds since 1970. It changes only when the test sets or advances it. */
   now: number;
   readonly #machine: DefinedMachine;
@@ -72,6 +72,7 @@ export class TestService<Commands, Queries> {
   readonly #group = {
     execute: async (call: unknown) => ({ result: this.#execute(call as MachineCommand) }),
     query: async (call: MachineQuery) => ({ result: await this.#query(call) }),
+    close() {},
   };
   #index = 0;
   #gapsMs = 0;
@@ -140,7 +141,13 @@ export class TestService<Commands, Queries> {
   #runDueTasks(): Promise<number> {
     const controller = new AbortController();
     return new Promise<number>((onIdle) =>
-      this.#hooks.lead({ ...this.#group, signal: controller.signal, time: () => this.now, onIdle }),
+      this.#hooks.lead({
+        execute: this.#group.execute,
+        openHandle: () => this.#group,
+        signal: controller.signal,
+        time: () => this.now,
+        onIdle,
+      }),
     ).finally(() => controller.abort());
   }
 

@@ -122,6 +122,13 @@ export interface PagedReads {
   clearCache(): void;
 }
 
+/** One attempt of an action sends its calls through this handle, which keeps their order. Its queries are linearizable. */
+export interface ActionHandle {
+  execute(command: DefinedCall): Promise<{ readonly result: unknown }>;
+  query(query: DefinedCall): Promise<{ readonly result: unknown }>;
+  close(): void;
+}
+
 /** The scheduler of a service uses this interface for one term of its node's leadership. */
 export interface Leadership {
   /** Aborts when the node stops leading, or closes. */
@@ -130,6 +137,9 @@ export interface Leadership {
   time(): number;
   /** Commands with the same `session` share a client session, and so wait for each other. */
   execute(command: unknown, session: number): Promise<{ readonly result: unknown }>;
+  openHandle(): ActionHandle;
+  /** Returns true while no action may start, because the node is about to stop leading. */
+  isDraining?(): boolean;
   /** Receives {@link TaskHooks.nextTaskAt} whenever no task is due or in flight. */
   onIdle?(nextAt: number): void;
 }
@@ -149,6 +159,8 @@ export interface ServiceHost {
   /** Returns the active machine version. */
   version(): number;
   applied(): Cursor;
+  /** Returns how far group time is ahead of calendar time, in milliseconds. Default: 0. */
+  leadMs?(): number;
   /** Returns the free memory of the tightest voter, or infinity if no voter has reported. */
   freeBytes(isLimited: boolean): number;
   /** @throws SmaltiError if the state may not be used, for example after a failed read of a chunk. */
@@ -177,6 +189,8 @@ export interface ServiceStats {
     readonly attempts: number;
     readonly error: string | null;
   }[];
+  /** The group time since which the tasks are on hold, or null. */
+  readonly heldSince: number | null;
   readonly liveQueries: number;
 }
 
@@ -255,7 +269,9 @@ export interface TaskHooks {
   lead(leadership: Leadership): void;
   /** Leader only: returns the group time at which the next task is due, infinity if there is none, or 0 while one is in flight. */
   nextTaskAt(): number;
-  /** Lists and retries tasks through a handle of the group, as the service's definition does. */
+  /** Leader only: counts the attempts of actions from their claims to their recorded results. A service of release 0.6.0 lacks it. */
+  runningActions?(): number;
+  /** Lists and controls tasks through a handle of the group, as the service's definition does. */
   scheduled(group: {
     execute(command: unknown): Promise<{ readonly result: unknown }>;
     query(query: unknown, consistency: 'strong'): Promise<{ readonly result: unknown }>;
@@ -266,11 +282,31 @@ export interface TaskHooks {
       limit: number;
     }): Promise<readonly TaskFacts[]>;
     retry(key: string): Promise<boolean>;
+    cancel(key: string): Promise<boolean>;
+    runNow(key: string): Promise<boolean>;
+    hold(): Promise<void>;
+    release(): Promise<void>;
   };
 }
 
+/** The admin API reads rows and calls handlers through these hooks. The reads are local, and throw like the host's `checkReads`. */
+export interface AdminHooks {
+  /**
+   * Returns a member's call with a null caller. An unknown name passes, because the leader may have newer code.
+   * @throws SmaltiError `DENIED` for a built-in call or an action.
+   */
+  adminCall(kind: 'command' | 'query', name: string, input: Uint8Array): DefinedCall;
+  /** Lists the handlers, the declared maps, and the stored maps that are neither declared nor hidden. */
+  describe(): { maps: { name: string; keys: number }[]; commands: string[]; queries: string[] };
+  /** Returns a page of a map. It ends at the limit, or with the row that brings its stored size to 1 MiB. */
+  rows(
+    map: string,
+    page: { prefix?: string | undefined; after?: string | undefined; limit: number },
+  ): { rows: [key: string, value: unknown][]; hasMore: boolean };
+}
+
 /** A replica of a service has all hooks. Each user depends only on its own part. */
-export type ServiceHooks = HostHooks & SenderHooks & RoundHooks & QueryHooks & TaskHooks;
+export type ServiceHooks = HostHooks & SenderHooks & RoundHooks & QueryHooks & TaskHooks & AdminHooks;
 
 /** Returns undefined unless the machine is a replica of a service. */
 export function serviceOf(machine: object): ServiceHooks | undefined {

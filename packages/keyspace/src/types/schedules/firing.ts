@@ -6,9 +6,8 @@ import { decodeJob, NO_HEADER } from '../jobs/job-record.ts';
 import type { StoredQueue } from '../jobs/stored-queue.ts';
 import { DECLARED_ID, DECLARED_KEY, encodeRunNote } from './run-note.ts';
 import {
-  alreadyRunUntil,
   type Fired,
-  lastRunOf,
+  judgeOccurrence,
   type OccurrenceRange,
   type Overlap,
   type ScheduleRecord,
@@ -50,15 +49,13 @@ export function runOccurrence<Record extends ScheduleRecord>(
   maxReplaced = MAX_JOBS_PER_ENTRY,
 ): { readonly record: Record; readonly fired: Fired } {
   const { runs } = queue;
-  const ranUntil = alreadyRunUntil(record, at, now);
-  const isLate = ranUntil === null && record.skipAfterMs !== null && now - at > record.skipAfterMs;
-  const isDue = ranUntil === null && !isLate;
+  const { isDue, isLate, previousRun } = judgeOccurrence(record, at, now);
   const isBlocked = isDue && overlap === 'skip' && /* mark: run-is-unfinished */ runs.countUnfinished(id) > 0;
   const hasJob = isDue && !isBlocked;
   const replaced = hasJob && overlap === 'latest' ? cancelWaitingRuns(queue, id, maxReplaced) : 0;
   if (hasJob) addRun(system, queue, id, at, random, false);
   const last = missed?.[1] ?? at;
-  const lastRun = hasJob ? at : (ranUntil ?? lastRunOf(record));
+  const lastRun = hasJob ? at : previousRun;
   if (system.version >= 5 && (isLate || isBlocked))
     runs.skipped(id, [at, at, 1], isLate ? 'missed' : 'overlap');
   if (missed !== null) runs.skipped(id, missed, 'missed');

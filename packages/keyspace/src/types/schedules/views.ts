@@ -163,6 +163,20 @@ export function alreadyRunUntil({ ranUntil }: ScheduleRecord, at: number, now: n
   return isCovered && now - at > MAX_REPEAT_DELAY_MS ? ranUntil : null;
 }
 
+/**
+ * Decides whether the occurrence `at` runs. It does not if it is too late, or ran before the clocks were set back. `previousRun` is then
+ * the last occurrence that has run. `now` is calendar time.
+ */
+export function judgeOccurrence(
+  record: ScheduleRecord,
+  at: number,
+  now: number,
+): { isDue: boolean; isLate: boolean; previousRun: number | null } {
+  const ranUntil = alreadyRunUntil(record, at, now);
+  const isLate = ranUntil === null && record.skipAfterMs !== null && now - at > record.skipAfterMs;
+  return { isDue: ranUntil === null && !isLate, isLate, previousRun: ranUntil ?? lastRunOf(record) };
+}
+
 /** Returns the correction that is pending for a record, at the group time `time`. The machine and the processes share this rule. */
 export function correctionOf(record: ScheduleRecord | null, leadMs: number, time: number): Correction {
   const ms = record === null ? 0 : Math.max(0, leadMs - (record.leadMs ?? 0));
