@@ -87,7 +87,7 @@ type KeyedRoot = CheckpointRoot & Pick<RecordedHistory, 'keyFields'>;
 type ResolvedUpload = Upload &
   Required<Pick<Upload, 'pace' | 'leadMs'>> & { readonly checkpointLeadMs: number };
 
-/** Uploads checkpoints in the layout of a {@link HistoryKeeper}, one at a time, and applies the retention policy. It needs no lock. */
+/** Uploads checkpoints in either layout, one at a time, and applies the retention policy. Programs use {@link ArchiveUploader}. */
 export class CheckpointUploader {
   /** The total size of the packs that this uploader has sent. */
   uploadedBytes = 0;
