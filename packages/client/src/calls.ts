@@ -546,6 +546,11 @@ export class Calls {
       return;
     }
     const outcome = outcomeOf(call);
+    if (link.ticketError !== null && outcome !== 'unknown') {
+      const { code, message, cause } = link.ticketError;
+      this.#fail(call, new SmaltiError(code, message, { outcome, retryable: true, cause }));
+      return;
+    }
     const after = `timed out after ${Math.round(clock.now() - call.calledAt)} ms`;
     const hint = link.isServed
       ? ''

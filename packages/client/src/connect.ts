@@ -16,6 +16,9 @@ export interface ConnectOptions extends CallOptions {
   /**
    * A ticket, or a function that fetches one. The client calls the function again before the ticket expires, and installs the new ticket
    * without reconnecting. A connection waits up to 8 seconds for a call before it calls the function again.
+   *
+   * If the function throws, the client keeps trying. A connection or call that gets no ticket in time fails with `OFFLINE`, whose `cause`
+   * is the function's error.
    */
   readonly ticket?: string | (() => string | Promise<string>) | undefined;
   /**

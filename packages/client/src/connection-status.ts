@@ -1,6 +1,6 @@
 import type { SmaltiError } from '@smalti/core';
-import { captureContext } from '@smalti/core/internal';
 import type { Link } from './link.ts';
+import { Listeners } from './listeners.ts';
 import type { ClientPlatform } from './platform.ts';
 
 /**
@@ -34,13 +34,14 @@ export class StatusReporter {
   current: ConnectionStatus = { state: 'reconnecting', reason: null };
   readonly #link: Link;
   readonly #platform: ClientPlatform;
-  readonly #listeners = new Set<ConnectionListener>();
+  readonly #listeners: Listeners<[ConnectionStatus]>;
   /** When the current outage began, and when it is due to be logged; null if there is no outage. */
   #outage: { readonly since: number; warnAt: number } | null = null;
 
   constructor(link: Link, platform: ClientPlatform) {
     this.#link = link;
     this.#platform = platform;
+    this.#listeners = new Listeners('onConnectionChange', platform.logger);
   }
 
   get hasListeners(): boolean {
@@ -48,10 +49,8 @@ export class StatusReporter {
   }
 
   listen(listener: ConnectionListener): () => void {
-    const runInContext = captureContext();
-    const own: ConnectionListener = (status) => runInContext(() => listener(status));
-    this.#listeners.add(own);
-    return () => void this.#listeners.delete(own);
+    const remove = this.#listeners.add(listener);
+    return () => void remove();
   }
 
   /** Must be called whenever the link may have changed, and at each tick. */
@@ -64,7 +63,7 @@ export class StatusReporter {
     if (state !== this.current.state || reason !== this.current.reason) {
       this.current = Object.freeze(status);
       if (state === 'failed') logger.warn(`the client has given up: ${reason}`, {});
-      for (const listener of this.#listeners) this.#callListener(listener, status);
+      this.#listeners.notify(status);
     }
     if (state !== 'no-leader' && state !== 'reconnecting') {
       this.#outage = null;
@@ -82,13 +81,6 @@ export class StatusReporter {
       `the client has been cut off from the cluster for ${Math.round(now - this.#outage.since)} ms, and keeps trying; its watches and mirrors may be stale (${why})`,
       {},
     );
-  }
-
-  /** The listener runs in a microtask, so that it can call the client. */
-  #callListener(listener: ConnectionListener, status: ConnectionStatus): void {
-    Promise.resolve()
-      .then(() => (this.#listeners.has(listener) ? listener(status) : undefined))
-      .catch((error) => this.#platform.logger.warn(`a listener of onConnectionChange threw: ${error}`, {}));
   }
 }
 

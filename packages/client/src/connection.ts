@@ -88,7 +88,8 @@ export class Connection {
     if (signal?.aborted !== true) link.start();
     await this.#waitUntil(() => link.isUp, { ...(signal && { signal }), timeoutMs }).catch(
       (error: SmaltiError) => {
-        const text = `timed out after ${timeoutMs} ms connecting to the cluster (${link.downReason})`;
+        const what = link.ticketError === null ? `timed out after ${timeoutMs} ms` : 'got no ticket for';
+        const text = `${what} connecting to the cluster (${link.downReason})`;
         const offline = new SmaltiError('OFFLINE', text, { retryable: true, cause: link.lastError?.cause });
         link.close(error.code === 'TIMEOUT' ? (link.refusal ?? offline) : error);
         link.ended.throwIfAborted();

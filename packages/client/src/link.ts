@@ -99,6 +99,8 @@ export class Link {
   slowFrameAt = Number.NEGATIVE_INFINITY;
   /** Why the last connection or attempt ended; null while the link is up. */
   lastError: Error | null = null;
+  /** The failure of the ticket function, while the link is down for that reason; otherwise null. */
+  ticketError: SmaltiError | null = null;
   /** The round trip of the last handshake. */
   roundTripMs = 0;
   readonly credentials: Credentials;
@@ -245,6 +247,7 @@ export class Link {
     this.lastError = error;
     this.#lastErrorByUrl.set(this.url, error);
     if (lacksTicket) this.#expireDenials();
+    else if (!isRefusal(error)) this.ticketError = null;
     this.#hangUp(isAbrupt);
     if (!isRefusal(error)) this.#refusalCounter.reset();
     else if (/* mark: refusal-is-final */ this.#isFinalRefusal(error, isErrorText)) {
@@ -327,8 +330,7 @@ export class Link {
         this.#openingMs = this.#platform.clock.now() - dialledAt;
         this.credentials.present(
           (ticket) => this.#sendHello(ticket),
-          // This never ends the client, because an issuer that is down cannot be told from a user who is signed out.
-          (cause) => this.drop(new Error(`the ticket could not be fetched: ${cause}`, { cause })),
+          (cause) => this.#dropWithoutTicket(cause),
         );
         const { waitMs } = this.credentials;
         if (waitMs > 0) this.#startHandshakeTimer(waitMs);
@@ -352,7 +354,17 @@ export class Link {
     this.#connectTimer = this.#platform.clock.setTimer(ms, () => this.#dropSilent());
   }
 
+  /** This never ends the client, because an issuer that is down cannot be told from a user who is signed out. */
+  #dropWithoutTicket(cause: unknown): void {
+    this.ticketError = new SmaltiError('OFFLINE', `the ticket could not be fetched: ${cause}`, {
+      retryable: true,
+      cause,
+    });
+    this.drop(this.ticketError);
+  }
+
   #sendHello(ticket: string): void {
+    if (ticket !== this.credentials.current) this.ticketError = null;
     this.#helloSentAt = this.#platform.clock.now();
     this.#startHandshakeTimer();
     this.#socket?.send(this.#encodeHello(ticket));
@@ -446,6 +458,7 @@ export class Link {
     this.#timeoutFactor = Math.max(this.#timeoutFactor, this.#minTimeoutFactor);
     this.#ticketFailureCount = 0;
     this.lastError = null;
+    this.ticketError = null;
     this.#lastErrorByUrl.clear();
     this.#refusalCounter.reset();
     this.#checkSubject(welcome);

@@ -1,7 +1,7 @@
 import { type CallOptions, type ReadOptions, readOptions } from '@smalti/collections/backend';
 import { SmaltiError } from '@smalti/core';
 import { ANY_SERVICE } from '@smalti/core/internal';
-import type { CallsOf, MachineQuery } from '@smalti/machine';
+import type { CallFunction, CallsOf, InputOf, MachineQuery, ResultOf } from '@smalti/machine';
 import {
   encodeCall,
   inputCodec,
@@ -11,6 +11,7 @@ import {
 } from '@smalti/machine/internal';
 import type { Connection } from './connection.ts';
 import { liveQuery } from './live-query.ts';
+import { type LiveStore, LiveStores } from './live-store.ts';
 import { MachineClient } from './smalti-client.ts';
 
 const callCodec = {
@@ -43,6 +44,17 @@ export class ServiceClient<Commands, Queries> extends MachineClient<MachineQuery
    * query fails or the ticket stops allowing it. In a test cluster, wait for a result with `cluster.run(results.next())`.
    */
   readonly live: LiveQueriesOf<Queries, Pick<CallOptions, 'signal'>>;
+  /**
+   * `stores.NAME(input)` returns the {@link LiveStore} of a query, for a page. An error does not end a store: the next result replaces it.
+   * Equal inputs share one store and one subscription. The call sends nothing, so a component may make it in every render.
+   */
+  readonly stores: {
+    readonly [Name in keyof Queries]: CallFunction<
+      InputOf<Queries[Name]>,
+      never,
+      LiveStore<ResultOf<Queries[Name]>>
+    >;
+  };
 
   /** `connectService` creates it. */
   constructor(connection: object) {
@@ -56,6 +68,10 @@ export class ServiceClient<Commands, Queries> extends MachineClient<MachineQuery
       const { signal } = readOptions('a live query', options, { signal: true });
       return liveQuery(connection as Connection, encodeCall(createCall('query', name, input)), signal);
     });
+    const stores = new LiveStores(connection as Connection);
+    this.stores = functionsByName(
+      (name) => (input: unknown) => stores.get(encodeCall(createCall('query', name, input))),
+    );
   }
 }
 

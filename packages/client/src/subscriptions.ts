@@ -83,7 +83,7 @@ export class Subscriptions {
   receive(reply: Reply): void {
     const subscription = this.#byId.get(reply.id);
     if (subscription?.query) this.#backoff.recordResult(subscription.query);
-    if (reply.failure == null) subscription?.receive(reply);
+    if (reply.failure == null || reply.failure.isOpen) subscription?.receive(reply);
     else if (this.#byId.delete(reply.id)) subscription?.fail(toError(reply.failure));
   }
 

@@ -73,6 +73,7 @@ export {
 } from './formats/frame.ts';
 export { decodeGenesis, encodeGenesis, type Genesis } from './formats/genesis.ts';
 export { deriveGroupId, type GroupIdInputs } from './formats/group-id.ts';
+export { type InputIssue, joinIssues, splitIssues } from './formats/input-issues.ts';
 export {
   decodeSkip,
   type EntryName,

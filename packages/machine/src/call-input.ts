@@ -2,6 +2,7 @@
 // Neither runs on logged commands, so a stricter schema cannot stop a replay.
 import { compareBytes, SmaltiError } from '@smalti/core';
 import { GIVEN_INPUT, type InputCheck } from '@smalti/core/internal';
+import { encodeText } from './binary-string.ts';
 import type { Operation } from './handler-table.ts';
 import type { InputSchema, SchemaIssue } from './types.ts';
 import { inputCodec } from './value-codec.ts';
@@ -32,8 +33,8 @@ export class SchemaPromiseError extends TypeError {
 }
 
 const UNCHANGED = new Uint8Array(0);
-/** A node sends a client this many issues, and cuts their texts to this length, because an issue may quote an input of any size. */
-const MAX_ISSUES = 10;
+/** A node sends a client this many bytes of issues, and cuts their texts to this length, because an issue may quote an input of any size. */
+const MAX_ISSUES_BYTES = 8 * 1024;
 const MAX_ISSUE_LENGTH = 300;
 
 /** Validates and encodes an input in the caller. The result also carries the input before the schema, for a client to send. */
@@ -160,7 +161,7 @@ function validate(target: CallTarget, value: unknown, shown: typeof plainIssues)
     const text = `the schema of the ${kind} ${name} is asynchronous, which would reorder calls: use a synchronous schema`;
     return new SmaltiError('BAD_OPTION', text, { outcome: outcomeOf(kind) });
   }
-  if (validation.issues === undefined) return { value: validation.value };
+  if (!validation.issues) return { value: validation.value };
   const issues = shown(validation.issues);
   const texts = issues.map((issue) => {
     const place = pathKeys(issue).map(String).join('.');
@@ -172,14 +173,20 @@ function validate(target: CallTarget, value: unknown, shown: typeof plainIssues)
 /** Keeps only the standard fields, because the issues of a library can be circular. */
 function plainIssues(issues: readonly SchemaIssue[]): readonly SchemaIssue[] {
   const cut = (text: unknown): string => String(text).slice(0, MAX_ISSUE_LENGTH);
-  return [...issues].slice(0, MAX_ISSUES).map((issue) => ({
-    message: cut(issue.message),
-    path: pathKeys(issue).map((key) => (typeof key === 'number' ? key : cut(key))),
-  }));
+  const kept: SchemaIssue[] = [];
+  let bytes = 0;
+  for (const issue of issues) {
+    const message = cut(issue.message);
+    const path = pathKeys(issue).map((key) => (typeof key === 'number' ? key : cut(key)));
+    bytes += encodeText(JSON.stringify({ message, path })).length + 1;
+    if (bytes >= MAX_ISSUES_BYTES) return kept.length > 0 ? kept : [{ message, path: path.slice(0, 1) }];
+    kept.push({ message, path });
+  }
+  return kept;
 }
 
-function pathKeys({ path = [] }: SchemaIssue): PropertyKey[] {
-  return Array.from(path, (part) => (typeof part === 'object' ? part.key : part));
+function pathKeys({ path }: SchemaIssue): PropertyKey[] {
+  return Array.from(path ?? [], (part) => (typeof part === 'object' ? part.key : part));
 }
 
 export function tryEncode(target: CallTarget, value: unknown): SchemaOutput {

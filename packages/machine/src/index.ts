@@ -12,6 +12,7 @@ export type {
   ServiceDefinition,
 } from './service/types.ts';
 export type {
+  CallFunction,
   CallsOf,
   CommandContext,
   CommandDeclaration,

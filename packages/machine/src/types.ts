@@ -12,12 +12,12 @@ export interface MapDeclaration<V> {
 /** The maps of a machine, by name. */
 export type StateDeclaration = Readonly<Record<string, MapDeclaration<unknown>>>;
 
-/** The state that a command receives. */
+/** The state that a command receives. A helper function declares it as `WritableState<typeof state>`, where `state` holds the results of `mapOf`. */
 export type WritableState<State> = {
   readonly [Name in keyof State]: State[Name] extends MapDeclaration<infer V> ? MachineMap<V> : never;
 };
 
-/** The state that a query receives. */
+/** The state that a query receives. A helper function that takes `ReadableState<typeof state>` serves both queries and commands. */
 export type ReadableState<State> = {
   readonly [Name in keyof State]: State[Name] extends MapDeclaration<infer V> ? ReadonlyMachineMap<V> : never;
 };
@@ -246,10 +246,18 @@ export interface MachineDefinition<Commands = unknown, Queries = unknown> {
   ): MachineQuery;
 }
 
+/** Calls a command or query. A caller may omit an optional input. */
+export type CallFunction<Input, Options, Result> = {
+  // Overloads, a rest tuple or a conditional signature would break generic callers. As a method, it also accepts a stub without `void`.
+  // biome-ignore lint/suspicious/noConfusingVoidType: only `void` lets a caller omit the argument
+  call(input: Input | (undefined extends Input ? void : never), options?: Options): Result;
+}['call'];
+
 /** One async function for each declared command or query. */
 export type CallsOf<Declarations, Options> = {
-  readonly [Name in keyof Declarations]: (
-    input: InputOf<Declarations[Name]>,
-    options?: Options,
-  ) => Promise<ResultOf<Declarations[Name]>>;
+  readonly [Name in keyof Declarations]: CallFunction<
+    InputOf<Declarations[Name]>,
+    Options,
+    Promise<ResultOf<Declarations[Name]>>
+  >;
 };

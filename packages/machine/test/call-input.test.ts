@@ -88,7 +88,7 @@ it('a node refuses an original input that it cannot decode', () => {
   );
 });
 
-it('a node reports few issues, as short and plain data', () => {
-  const issues = Array(10).fill({ message: 'x'.repeat(300), path: [0] });
+it('a node reports 8 KiB of issues, as short and plain data', () => {
+  const issues = Array(25).fill({ message: 'x'.repeat(300), path: [0] });
   expect(() => received('none', 'verbose', 1)).toThrow(expect.objectContaining({ details: { issues } }));
 });

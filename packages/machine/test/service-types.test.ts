@@ -4,10 +4,14 @@ import {
   type CallsOf,
   defineMachine,
   defineService,
+  type InputOf,
   type InputSchema,
   mapOf,
+  type ReadableState,
+  type ResultOf,
   type ServiceActionContext,
   type ServiceDefinition,
+  type WritableState,
 } from '../src/index.ts';
 import type { PublicCommands } from '../src/internal.ts';
 
@@ -97,6 +101,57 @@ describe('the types of a service', () => {
     });
     expectTypeOf<ReturnType<Commands<typeof service>['parsed']>>().toEqualTypeOf<Promise<number[]>>();
     expectTypeOf<ReturnType<Queries<typeof service>['size']>>().toEqualTypeOf<Promise<number>>();
+  });
+
+  it('let a caller omit an optional input, and a helper name the state', () => {
+    const read = ({ counts }: ReadableState<typeof state>, key = 'a') => counts.get(key) ?? 0;
+    const add = (maps: WritableState<typeof state>, key?: string) =>
+      maps.counts.update('a', () => read(maps, key));
+    const schema = numeric as InputSchema<string | undefined, number>;
+    const service = defineService({
+      name: 'test/types',
+      state,
+      commands: { add, read, parsed: { schema, run: (_, n) => n }, needed: (_, key: string) => key },
+    });
+    type Calls = Commands<typeof service>;
+    const use = (calls: Calls) => {
+      // @ts-expect-error: this input is required
+      void calls.needed();
+      // @ts-expect-error: the input is a string
+      void calls.add(1);
+      return [calls.add(), calls.add('b'), calls.add(undefined), calls.read(), calls.parsed()];
+    };
+    expectTypeOf(use).returns.toEqualTypeOf<Promise<number>[]>();
+    const stubs: Calls['add'][] = [async (key) => key?.length ?? 0, async (_: string | undefined) => 0];
+    expectTypeOf(stubs).toBeArray();
+  });
+
+  it('let a generic function call, wrap and infer a call', () => {
+    type Both = { add(state: unknown, n?: number): number; say(state: unknown, text?: string): string };
+    const callAny = <D, N extends keyof D>(
+      calls: CallsOf<D, 'o'>,
+      name: N,
+      input: InputOf<D[N]>,
+    ): Promise<ResultOf<D[N]>> => calls[name](input, 'o');
+    const callKnown = <N extends keyof Both>(
+      calls: CallsOf<Both, 'o'>,
+      name: N,
+      input: InputOf<Both[N]>,
+    ): Promise<ResultOf<Both[N]>> => calls[name](input);
+    const wrap =
+      <D, N extends keyof D>(calls: CallsOf<D, 'o'>, name: N): CallsOf<D, 'o'>[N] =>
+      (input, options) =>
+        calls[name](input, options);
+    const retry = <Input, Result>(call: (input: Input) => Result, input: Input) => call(input);
+    const use = (calls: CallsOf<Both, 'o'>) => [
+      callAny(calls, 'add', 1),
+      callKnown(calls, 'add', undefined),
+      wrap(calls, 'add')(),
+      retry(calls.add, 1),
+    ];
+    expectTypeOf(use).returns.toEqualTypeOf<Promise<number>[]>();
+    const callEither = (calls: CallsOf<Both, 'o'>, name: keyof Both) => calls[name](undefined);
+    expectTypeOf(callEither).returns.toExtend<Promise<string | number>>();
   });
 
   it('report a mistake in a result only where it is', () => {

@@ -2,6 +2,8 @@ export type {
   ConnectionStatus,
   ConnectOptions,
   DefinedClient,
+  LiveSnapshot,
+  LiveStore,
   MachineClient,
   ServiceClient,
   SmaltiClient,

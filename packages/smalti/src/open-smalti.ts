@@ -55,11 +55,14 @@ export interface MemberApi extends AsyncDisposable {
 interface OpenedMember {
   readonly member: Member<AnyStateMachine>;
   readonly api: MemberApi;
+  readonly machine: MemberOptions['machine'];
+  /** `sharedSmalti` has warned of these machines. */
+  ignored?: WeakSet<object>;
 }
 
 async function open(options: Partial<MemberOptions>): Promise<OpenedMember> {
   const member = await openMember<AnyStateMachine>(options, { loadProtocols });
-  return { member, api: createApi(member, options, toLogger(options.logger)) };
+  return { member, api: createApi(member, options, toLogger(options.logger)), machine: options.machine };
 }
 
 /** Returns the API of the state machine that the member runs. */
@@ -83,6 +86,8 @@ const SHARED_INSTANCES = Symbol.for('smalti.shared');
  * Works like `openSmalti`, but reuses instances. If an earlier call in this process opened the same `data`, that instance is returned
  * and the other options are ignored. Use it in a module that a development server evaluates again on each change. Once the instance has
  * been closed, or has failed to open, the next call opens a new one.
+ *
+ * The instance keeps the handlers with which it was opened. A call with another `machine` logs a warning that a restart is needed.
  */
 export const sharedSmalti = openShared as typeof openSmalti;
 
@@ -96,5 +101,20 @@ async function openShared(options: Partial<MemberOptions> = {}): Promise<AsyncDi
   const current =
     earlier?.then((opened) => opened.member.closing?.then(again, again) ?? opened, again) ?? again();
   global[SHARED_INSTANCES].set(name, current);
-  return (await current).api;
+  const opened = await current;
+  warnOfIgnoredMachine(opened, Object(options));
+  return opened.api;
+}
+
+function warnOfIgnoredMachine(opened: OpenedMember, { machine, logger }: Partial<MemberOptions>): void {
+  if (!machine || machine === opened.machine) return;
+  // The factory of a hand-written machine is often a new closure in each call, so all of them share one warning.
+  const subject = isMachineDefinition(machine) ? machine : opened;
+  opened.ignored ??= new WeakSet();
+  if (opened.ignored.has(subject)) return;
+  opened.ignored.add(subject);
+  toLogger(logger).warn(
+    'sharedSmalti was called with another machine, but the open instance keeps its old handlers: if you have edited them, restart the process',
+    {},
+  );
 }

@@ -53,6 +53,7 @@ export type { KvCommand, KvCondition, KvPlainCommand, KvQuery, KvResult } from '
 export type { QueueCounters, StringCondition } from '@smalti/keyspace/wire';
 export type { EntryMessage } from '@smalti/log-replay';
 export type {
+  CallFunction,
   CallsOf,
   CommandDeclaration,
   DefinedMachine,

@@ -233,3 +233,43 @@ describe('live queries', { timeout: 60_000 }, () => {
       await expect(next(results)).rejects.toMatchObject({ code: 'DENIED' });
   });
 });
+
+it.each([false, true])(
+  'a store shows a failed run until a write to what it has read (paging: %s)',
+  async (paging) => {
+    let runs = 0;
+    const machine = defineService({
+      name: 'example.com/titles',
+      state: { titles: mapOf<string>() },
+      commands: { save: ({ titles }, [key, title]: [string, string]) => void titles.set(key, title) },
+      queries: {
+        title({ titles }, _, { reject }) {
+          runs++;
+          if (titles.get('a') === 'bad') throw new TypeError('a secret mistake');
+          return titles.get('a') ?? reject('MISSING');
+        },
+      },
+    });
+    const plugins = { ticketValidator: createValidator(600_000) };
+    const cluster = await testCluster({ machine, paging, logger: silentLogger, plugins });
+    onTestFinished(() => cluster.close());
+    const store = (await cluster.connect({ ticket: '*' })).stores.title();
+    const seen: unknown[] = [];
+    store.subscribe(() => seen.push(store.getSnapshot().error?.message ?? store.getSnapshot().data));
+    await cluster.advance(100);
+    await cluster.node('n1').commands.save(['unread', '']);
+    await cluster.advance(5_000);
+    expect(runs).toBe(1);
+
+    for (const title of ['good', 'bad', 'bad', 'good']) {
+      await cluster.node('n1').commands.save(['a', title]);
+      await cluster.advance(100);
+    }
+    expect(seen).toEqual([
+      'MISSING',
+      'good',
+      expect.stringContaining('a ticket holder may not read'),
+      'good',
+    ]);
+  },
+);

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freeAddresses } from '@smalti/config/free-port';
 import { afterAll, describe, expect, it, vi } from 'vitest';
-import { openSmalti, type Smalti, sharedSmalti } from '../src/index.ts';
+import { defineService, openSmalti, type Smalti, sharedSmalti } from '../src/index.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'smalti-without-port-'));
 afterAll(() => rmSync(home, { recursive: true, force: true }));
@@ -132,6 +132,20 @@ describe('sharedSmalti', () => {
     await first.close();
     await using third = await sharedSmalti({ data });
     expect(third).not.toBe(first);
+  });
+
+  it('warns once of each edited machine, whose handlers do not run', async () => {
+    const warn = vi.fn();
+    const define = (text: string) =>
+      defineService({ name: 'test/shared', state: {}, commands: { greet: () => text } });
+    const [first, edited] = [define('first'), define('edited')];
+    await using member = await sharedSmalti({ machine: first, logger });
+    for (const machine of [first, edited, edited, define('again')])
+      await sharedSmalti({ machine, logger: { warn } });
+    expect(warn.mock.calls.map(([text]) => text)).toEqual(
+      Array(2).fill(expect.stringContaining('restart the process')),
+    );
+    expect(await member.commands.greet()).toBe('first');
   });
 
   it('opens again after a failure', async () => {

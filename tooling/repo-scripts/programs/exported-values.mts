@@ -45,6 +45,8 @@ export const group = [
 ] as const;
 export const methods = { ...member.commands, ...member.live, ...member.scheduled, ...member.group };
 export const memberChanges = { ...member.group.members };
+const { stores } = await connectService<typeof service>('');
+export const liveStores = [{ ...stores }, stores.all(), stores.all().getSnapshot()] as const;
 export const clients = [
   partsOf(await connectService<typeof service>('')),
   partsOf(await connectSmalti('', { machine })),

@@ -24,7 +24,7 @@ const service = separate.defineService({
       return votes.update(name, (count = 0) => count + 1);
     },
   },
-  queries: { count: ({ votes }, name: string) => votes.get(name) },
+  queries: { count: ({ votes }, name?: string) => votes.get(name ?? 'ada') },
 });
 for (const count of [1, 2]) {
   const plugins = { logStore: openSqlite, strategies: [logReplay()] };
@@ -35,6 +35,7 @@ for (const count of [1, 2]) {
     (error) => error instanceof SmaltiError && error.code === 'REJECTED',
   );
   assert.equal(await member.queries.count('ada'), count);
+  assert.equal(await member.queries.count(), count);
   await member.close();
 }
 

@@ -163,6 +163,9 @@ export namespace smalti {
                 /** Request subscribe. */
                 subscribe?: (Uint8Array|null);
 
+                /** Request keepOpen. */
+                keepOpen: boolean;
+
                 /** Request body. */
                 body?: ("write"|"read"|"hello"|"renew"|"openSession"|"resumeSession"|"nextPages"|"holds"|"reach"|"observe"|"follow"|"credit"|"cancel"|"ping"|"goodbye"|"publish"|"subscribe");
 
@@ -252,6 +255,9 @@ export namespace smalti {
                     /** Request subscribe */
                     subscribe?: (Uint8Array|null);
 
+                    /** Request keepOpen */
+                    keepOpen?: (boolean|null);
+
                     /** Request body */
                     body?: ("write"|"read"|"hello"|"renew"|"openSession"|"resumeSession"|"nextPages"|"holds"|"reach"|"observe"|"follow"|"credit"|"cancel"|"ping"|"goodbye"|"publish"|"subscribe");
 
@@ -279,6 +285,7 @@ export namespace smalti {
                   goodbye?: boolean|null;
                   publish?: smalti.client.v1.Publish.$Shape|null;
                   subscribe?: Uint8Array|null;
+                  keepOpen?: boolean|null;
                   $unknowns?: Uint8Array[];
                 } & (
                   ({ body?: undefined; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "write"; write: smalti.client.v1.Write.$Shape; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "read"; write?: null; read: smalti.client.v1.Read.$Shape; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "hello"; write?: null; read?: null; hello: smalti.client.v1.Hello.$Shape; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "renew"; write?: null; read?: null; hello?: null; renew: string; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "openSession"; write?: null; read?: null; hello?: null; renew?: null; openSession: boolean; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "resumeSession"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession: Uint8Array; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "nextPages"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages: number; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "holds"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds: Uint8Array; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "reach"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach: number; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "observe"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe: Uint8Array; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "follow"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow: smalti.client.v1.Follow.$Shape; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "credit"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit: number; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "cancel"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel: boolean; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "ping"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping: boolean; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "goodbye"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye: boolean; publish?: null; subscribe?: null }|{ body?: "publish"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish: smalti.client.v1.Publish.$Shape; subscribe?: null }|{ body?: "subscribe"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe: Uint8Array })
@@ -1239,6 +1246,9 @@ export namespace smalti {
                 /** Failure reason. */
                 reason?: (string|null);
 
+                /** Failure isOpen. */
+                isOpen: boolean;
+
                 /**
                  * Creates a new Failure instance using the specified properties.
                  * @param [properties] Properties to set
@@ -1288,6 +1298,9 @@ export namespace smalti {
 
                     /** Failure reason */
                     reason?: (string|null);
+
+                    /** Failure isOpen */
+                    isOpen?: (boolean|null);
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

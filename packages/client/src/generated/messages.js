@@ -325,6 +325,7 @@ export const smalti = $root.smalti = (() => {
                 Request.prototype.goodbye = null;
                 Request.prototype.publish = null;
                 Request.prototype.subscribe = null;
+                Request.prototype.keepOpen = false;
 
                 let $oneOfFields;
 
@@ -380,6 +381,8 @@ export const smalti = $root.smalti = (() => {
                         $root.smalti.client.v1.Publish.encode(message.publish, writer.uint32(138).fork(), _depth + 1).ldelim();
                     if (message.subscribe != null && $Object.hasOwnProperty.call(message, "subscribe"))
                         writer.uint32(146).bytes(message.subscribe);
+                    if (message.keepOpen != null && $Object.hasOwnProperty.call(message, "keepOpen") && message.keepOpen !== false)
+                        writer.uint32(152).bool(message.keepOpen);
                     return writer;
                 };
 
@@ -535,6 +538,15 @@ export const smalti = $root.smalti = (() => {
                                     break;
                                 message.subscribe = reader.bytes();
                                 message.body = "subscribe";
+                                continue;
+                            }
+                        case 19: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.keepOpen = value;
+                                else
+                                    delete message.keepOpen;
                                 continue;
                             }
                         }
@@ -1895,6 +1907,7 @@ export const smalti = $root.smalti = (() => {
                 Failure.prototype.retryable = false;
                 Failure.prototype.details = "";
                 Failure.prototype.reason = null;
+                Failure.prototype.isOpen = false;
 
                 let $oneOfFields;
 
@@ -1927,6 +1940,8 @@ export const smalti = $root.smalti = (() => {
                         writer.uint32(42).string(message.details);
                     if (message.reason != null && $Object.hasOwnProperty.call(message, "reason"))
                         writer.uint32(50).string(message.reason);
+                    if (message.isOpen != null && $Object.hasOwnProperty.call(message, "isOpen") && message.isOpen !== false)
+                        writer.uint32(56).bool(message.isOpen);
                     return writer;
                 };
 
@@ -2006,6 +2021,15 @@ export const smalti = $root.smalti = (() => {
                                     break;
                                 message.reason = reader.stringVerify();
                                 message._reason = "reason";
+                                continue;
+                            }
+                        case 7: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.isOpen = value;
+                                else
+                                    delete message.isOpen;
                                 continue;
                             }
                         }

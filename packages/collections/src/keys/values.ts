@@ -213,9 +213,9 @@ export class Values<V> {
   }
 
   #unwrapValidation(result: Awaited<ReturnType<Schema<V>['~standard']['validate']>>, advice = ''): V {
-    if (result.issues === undefined) return result.value;
-    const texts = result.issues.map(({ message, path = [] }) => {
-      const place = path.map((part) => String(typeof part === 'object' ? part.key : part)).join('.');
+    if (!result.issues) return result.value;
+    const texts = result.issues.map(({ message, path }) => {
+      const place = (path ?? []).map((part) => String(typeof part === 'object' ? part.key : part)).join('.');
       return place === '' ? message : `${place}: ${message}`;
     });
     const text = `a value for ${this.#where} does not match its schema: ${texts.join('; ')}${advice && `. ${advice}`}`;

@@ -108,7 +108,9 @@ describe('a map', () => {
         version: 1,
         vendor: 'test',
         validate: (value: unknown) =>
-          typeof value === 'number' ? { value } : { issues: [{ message: 'a number', path: ['age'] }] },
+          typeof value === 'number'
+            ? { value, issues: null as never }
+            : { issues: [{ message: 'a number', path: ['age'] }] },
       },
     } as const;
     const map = collections.map<number>('ages', { schema });

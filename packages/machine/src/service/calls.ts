@@ -7,7 +7,7 @@ import { type Handler, type HandlerTable, HIDDEN_PREFIX, type Operation } from '
 import type { InputSchema } from '../types.ts';
 import { inputCodec, valueCodec } from '../value-codec.ts';
 import { asCall, describeNonCall, markResent, NO_INPUT, type ServiceCall, serviceCall } from './codecs.ts';
-import { OwnRejection } from './failures.ts';
+import { type Failure, OwnRejection } from './failures.ts';
 import { CallFlag } from './raw-call.ts';
 
 /** Implements `SenderHooks.fromOutside`. An unknown name passes, because the leader may have newer code. */
@@ -103,7 +103,11 @@ export function checkedInput(
   }
   const parsed = parseInput({ kind, name, schema }, input, (flags & CallFlag.schemaOutput) !== 0);
   if ('value' in parsed) return parsed.value;
-  throw new RejectCommand(ServiceReason.invalidInput, parsed.message);
+  throw new OwnRejection(
+    ServiceReason.invalidInput,
+    parsed.message,
+    parsed.details.issues as Failure['issues'],
+  );
 }
 
 /** Encodes the result of a handler. @throws TypeError for a promise, and for any other value that cannot be encoded. */

@@ -1,5 +1,5 @@
 import { type LogFields, RejectCommand, SmaltiError } from '@smalti/core';
-import { type ServiceHost, ServiceReason } from '@smalti/core/internal';
+import { type InputIssue, type ServiceHost, ServiceReason } from '@smalti/core/internal';
 import { type CallKind, outcomeOf, SchemaPromiseError } from '../call-input.ts';
 import type { TaskRef } from './tasks.ts';
 
@@ -7,6 +7,8 @@ import type { TaskRef } from './tasks.ts';
 export interface Failure {
   readonly reason: string;
   readonly message: string;
+  /** The issues for which a schema has refused the input. */
+  readonly issues?: readonly InputIssue[] | undefined;
   /** The stack frames of a fault in the user's code, which may be empty. Only failures that have this member are logged. */
   readonly frames?: string;
   /** True if the call was not run, because a similar call has timed out. */
@@ -29,7 +31,14 @@ const MAX_TASK_WARNINGS = 10;
 const TASK_WARNING_WINDOW_MS = 60_000;
 
 /** Smalti throws this class for its own rejections. */
-export class OwnRejection extends RejectCommand {}
+export class OwnRejection extends RejectCommand {
+  readonly issues: Failure['issues'];
+
+  constructor(reason: string, message: string, issues?: Failure['issues']) {
+    super(reason, message);
+    this.issues = issues;
+  }
+}
 
 /** The scheduler, the HTTP statuses and the metrics rely on these reasons. A handler may check its input as well as a schema does. */
 const RESERVED_REASONS = Object.values<string>(ServiceReason).filter(
@@ -43,7 +52,8 @@ export function toFailure(subject: string, thrown: unknown): Failure {
   try {
     if (thrown instanceof RejectCommand) {
       const given = { reason: cut(thrown.reason), message: cut(thrown.message) };
-      if (thrown instanceof OwnRejection || !RESERVED_REASONS.includes(given.reason)) return given;
+      if (thrown instanceof OwnRejection) return { ...given, issues: thrown.issues };
+      if (!RESERVED_REASONS.includes(given.reason)) return given;
       const message = `${subject} rejected with the reason ${given.reason}, which is reserved for Smalti: choose another reason`;
       return { reason, message, frames: '' };
     }
@@ -104,12 +114,13 @@ function isData(value: unknown): value is object {
 }
 
 /** Returns the error for a call that has failed on this node, without a log entry. */
-export function toError(kind: CallKind, { reason, message }: Failure): SmaltiError {
+export function toError(kind: CallKind, { reason, message, issues }: Failure): SmaltiError {
   if (kind === 'query' && reason === ServiceReason.timeLimit)
     return new SmaltiError('TIMEOUT', message, { details: { reason: 'query-limit' } });
   return new SmaltiError('REJECTED', message, {
     outcome: outcomeOf(kind),
     cause: new RejectCommand(reason, message),
+    details: issues === undefined ? {} : { issues },
   });
 }
 

@@ -9,7 +9,7 @@ import type { AnyStore, Writes } from './write-set.ts';
 /** The budget of a replica whose host has not set one. */
 const DEFAULT_BUDGET_BYTES = 64 * 1024 * 1024;
 
-/** The call of a live query has a function under this key, which takes the reads of a successful run before the state changes again. */
+/** The call of a live query has a function under this key, which takes the reads of a successful or rejected run before the state changes again. */
 export const KEEP_READS = Symbol('keep reads');
 /** The queue calls this member when a live query that it has deferred should be asked again. */
 export const MARK_STALE = Symbol('mark stale');

@@ -212,7 +212,8 @@ export class QueryQueue {
     host.checkReads();
     for (const [index, outcome] of outcomes.entries()) {
       const query = queries[index] as QueuedQuery;
-      if ('result' in outcome) query.call[KEEP_READS]?.(readSets[index] as ReadSet);
+      if ('result' in outcome || (outcome.error as SmaltiError).code === 'REJECTED')
+        query.call[KEEP_READS]?.(readSets[index] ?? new ReadSet());
       if (isDeferred(outcome)) this.#deferred.add(query.call);
       this.#settle(query, outcome);
     }

@@ -1,6 +1,12 @@
 import type { ApplyContext } from '@smalti/core';
 import type { SessionKey } from '@smalti/core/client-session';
-import { type CommandTurns, type RoundCall, type ServiceHost, ServiceReason } from '@smalti/core/internal';
+import {
+  type CommandTurns,
+  joinIssues,
+  type RoundCall,
+  type ServiceHost,
+  ServiceReason,
+} from '@smalti/core/internal';
 import { createState, MapWriter } from '../machine-map.ts';
 import { validateValue } from '../value-codec.ts';
 import { checkedInput, encodeResult, findHandler, findOperation, pendingSchema } from './calls.ts';
@@ -127,7 +133,7 @@ export class Round implements Batch<Uint8Array> {
     const { message, isBarred } = failure;
     // The runner defers a task that was not run.
     const reason = isBarred && builtIn !== undefined ? ServiceReason.notRun : failure.reason;
-    let command = encodeRejection(name, reason, message);
+    let command = encodeRejection(name, reason, joinIssues(message, failure.issues));
     for (
       let length = command.length >> 1;
       command.length > this.#host.maxCommandBytes && length > 0;

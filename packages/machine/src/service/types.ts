@@ -1,5 +1,6 @@
 import type { Interval } from '@smalti/collections';
 import type {
+  CallFunction,
   Checked,
   CommandContext,
   InputOf,
@@ -352,10 +353,11 @@ export interface ServiceDefinition<Commands = unknown, Queries = unknown>
  * A read of a missing key counts as a read. Each result is sent whole.
  */
 export type LiveQueriesOf<Queries, Options> = {
-  readonly [Name in keyof Queries]: (
-    input: InputOf<Queries[Name]>,
-    options?: Options,
-  ) => AsyncIterableIterator<ResultOf<Queries[Name]>>;
+  readonly [Name in keyof Queries]: CallFunction<
+    InputOf<Queries[Name]>,
+    Options,
+    AsyncIterableIterator<ResultOf<Queries[Name]>>
+  >;
 };
 
 /** Selects the commands that clients may call. */

@@ -11,7 +11,7 @@ import {
   type Term,
 } from '@smalti/core';
 import type { CommandId } from '@smalti/core/client-session';
-import { abortedError, brand, SKIPPED_REASON } from '@smalti/core/internal';
+import { abortedError, brand, SKIPPED_REASON, splitIssues } from '@smalti/core/internal';
 
 /** An error from a call on a group. */
 export class GroupError extends SmaltiError {
@@ -186,12 +186,13 @@ export function sessionUnknown(outcome: Outcome, id: CommandId | null): GroupErr
 /** If only some commands of an atomic batch were rejected, the others took effect, and a retry would apply them twice. */
 export function rejectedError(reason: RejectCommand, refused: readonly number[], of: number): GroupError {
   const whole = refused.length === of;
+  const { cause, details } = splitIssues(reason);
   const text = whole
-    ? reason.message
-    : `${reason.message} (part ${refused.join(', ')} of a batch of ${of} commands; the others took effect)`;
+    ? cause.message
+    : `${cause.message} (part ${refused.join(', ')} of a batch of ${of} commands; the others took effect)`;
   const outcome = whole ? 'not-applied' : 'unknown';
   const code = reason.reason === SKIPPED_REASON ? 'COMMAND_SKIPPED' : 'REJECTED';
-  return new GroupError(code, text, { outcome, cause: reason, details: { refused, of } });
+  return new GroupError(code, text, { outcome, cause, details: { refused, of, ...details } });
 }
 
 /** The machine-readable reason why a request to skip a command was refused. */

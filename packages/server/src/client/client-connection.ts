@@ -193,10 +193,11 @@ export class ClientConnection implements Outbox {
     this.wake();
   }
 
-  fail(id: number, error: SmaltiError): void {
+  fail(id: number, error: SmaltiError, isOpen?: true): void {
     const shown =
       this.#rights.hasTicket && this.#context.serviceHooks !== null ? hideException(error) : error;
-    this.send({ id, failure: toWireFailure(shown) }, shown.message.length);
+    const failure = { ...toWireFailure(shown), isOpen: isOpen ?? null };
+    this.send({ id, failure }, shown.message.length + (failure.details?.length ?? 0));
   }
 
   wake(): void {
@@ -296,7 +297,7 @@ export class ClientConnection implements Outbox {
     if (request.nextPages != null) views.nextPages(id, request.nextPages);
     else if (request.holds != null) views.holds(id, request.holds);
     else if (request.reach != null) views.reach(id, request.reach);
-    else if (request.observe != null) views.observe(id, request.observe);
+    else if (request.observe != null) views.observe(id, request.observe, request.keepOpen);
     else if (request.follow != null) views.follow(id, request.follow);
     else if (request.credit != null) views.grant(id, request.credit);
     else if (request.subscribe != null) this.#topics.subscribe(id, request.subscribe);

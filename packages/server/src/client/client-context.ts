@@ -98,7 +98,8 @@ export interface Outbox {
   readonly isCongested: boolean;
   /** Adds a reply to the next frame. @param bytes the size of its payload. */
   send(reply: OutgoingReply, bytes?: number): void;
-  fail(id: number, error: SmaltiError): void;
+  /** @param isOpen true if the subscription continues after this error. */
+  fail(id: number, error: SmaltiError, isOpen?: true): void;
   /** Schedules a frame, even without replies. */
   wake(): void;
   /** Sends an empty frame at once if the client has waited for long. It is called while a query blocks the event loop. */

@@ -207,11 +207,14 @@ export class ClientViews {
     });
   }
 
-  observe(id: number, bytes: Uint8Array): void {
+  observe(id: number, bytes: Uint8Array, keepOpen = false): void {
     this.#runOrFail(id, () => {
       if (this.#liveQueries !== null) {
         const call = acceptQuery(this.#context, this.#rights, bytes) as DefinedCall;
-        this.#addSubscription(id, bytes.length, { reads: [call], ...this.#liveQueries.open(id, call) });
+        this.#addSubscription(id, bytes.length, {
+          reads: [call],
+          ...this.#liveQueries.open(id, call, keepOpen),
+        });
         return;
       }
       const machine = this.#machine;

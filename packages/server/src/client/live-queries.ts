@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { SmaltiError } from '@smalti/core';
+import { RejectCommand, SmaltiError } from '@smalti/core';
 import {
   type Asker,
   type DefinedCall,
@@ -9,6 +9,7 @@ import {
   type TrackedQuery,
 } from '@smalti/core/internal';
 import { valueCodec } from '@smalti/machine/internal';
+import { readBriefStatus } from '@smalti/raft/internal';
 import type { Tenant } from '../shares/tenant.ts';
 import { isNodeFault, toCallError } from './call-codec.ts';
 import { BARRIER_QUERY, type ClientContext, type Outbox } from './client-context.ts';
@@ -20,6 +21,8 @@ const MAX_RUNS_IN_FLIGHT = 16;
 interface LiveQuery {
   readonly id: number;
   readonly tracked: TrackedQuery;
+  /** True if a rejected run counts as a result. */
+  readonly keepOpen: boolean;
   /** A query is `sent` until its client asks for another result, and then `wanted` until a run starts. */
   state: 'new' | 'wanted' | 'running' | 'sent' | 'closed';
   isStale: boolean;
@@ -69,13 +72,13 @@ export class LiveQueries {
     return this.#due.size > 0 && this.#runsInFlight < MAX_RUNS_IN_FLIGHT && !this.#deps.outbox.isCongested;
   }
 
-  open(id: number, query: DefinedCall): { grant(): void; close(): void } {
+  open(id: number, query: DefinedCall, keepOpen = false): { grant(): void; close(): void } {
     const onStale = (): void => {
       live.isStale = true;
       if (live.state === 'wanted') this.#want(live);
     };
     const tracked = this.#deps.service.track(query, onStale, this.#share);
-    const live: LiveQuery = { id, tracked, state: 'new', isStale: true, digest: '' };
+    const live: LiveQuery = { id, tracked, keepOpen, state: 'new', isStale: true, digest: '' };
     this.#new.add(live);
     return {
       grant: () => {
@@ -135,31 +138,57 @@ export class LiveQueries {
   }
 
   #finish(live: LiveQuery, outcome: ServiceOutcome): void {
-    const { outbox, cancel } = this.#deps;
-    const refusal = 'result' in outcome ? live.tracked.checkBudget() : null;
-    if (refusal !== null) {
-      cancel(live.id);
-      outbox.fail(live.id, refusal);
-    } else if ('error' in outcome) {
-      const error = toCallError(outcome.error);
-      // The service has deferred the run, and will mark the query as stale.
-      if (error.details?.reason === ServiceReason.notRun) {
-        this.#want(live);
-        return;
-      }
-      cancel(live.id);
-      if (isNodeFault(error)) outbox.end(error);
-      else outbox.fail(live.id, error);
-    } else if (outcome.at.index < this.#minIndex) {
-      outbox.end(new SmaltiError('OFFLINE', 'the node is repairing its state from an older checkpoint'));
-    } else {
-      this.#minIndex = outcome.at.index;
+    const { outbox, group, cancel } = this.#deps;
+    const { id } = live;
+    if ('result' in outcome) {
+      if (!this.#admitRun(live, outcome.at.index)) return;
       const bytes = valueCodec.encode(outcome.result);
-      const digest = createHash('sha256').update(bytes).digest('base64');
-      live.state = 'sent';
-      if (digest === live.digest) this.#want(live);
-      else outbox.send({ id: live.id, answer: { results: [bytes], ...outcome.at } }, bytes.length);
-      live.digest = digest;
+      if (this.#recordChange(live, hashOf(bytes)))
+        outbox.send({ id, answer: { results: [bytes], ...outcome.at } }, bytes.length);
+      return;
+    }
+    const error = toCallError(outcome.error);
+    if (error.details?.reason === ServiceReason.notRun) {
+      // The service has deferred the run, and will mark the query as stale.
+      this.#want(live);
+    } else if (live.keepOpen && error.cause instanceof RejectCommand) {
+      if (!this.#admitRun(live, readBriefStatus(group).applied.index)) return;
+      const digest = `rejected ${hashOf(JSON.stringify([error.cause.reason, error.message]))}`;
+      if (this.#recordChange(live, digest)) outbox.fail(id, error, true);
+    } else {
+      cancel(id);
+      if (isNodeFault(error)) outbox.end(error);
+      else outbox.fail(id, error);
     }
   }
+
+  /** Returns true if the outcome of a run at this log index may be sent. Otherwise it ends the query or the connection. */
+  #admitRun({ id, tracked }: LiveQuery, index: number): boolean {
+    const { outbox, cancel } = this.#deps;
+    const refusal = tracked.checkBudget();
+    if (refusal !== null) {
+      cancel(id);
+      outbox.fail(id, refusal);
+      return false;
+    }
+    if (index < this.#minIndex) {
+      outbox.end(new SmaltiError('OFFLINE', 'the node is repairing its state from an older checkpoint'));
+      return false;
+    }
+    this.#minIndex = index;
+    return true;
+  }
+
+  /** Returns false if the client has this outcome already. The query then stays wanted. */
+  #recordChange(live: LiveQuery, digest: string): boolean {
+    const isChanged = digest !== live.digest;
+    live.digest = digest;
+    if (isChanged) live.state = 'sent';
+    else this.#want(live);
+    return isChanged;
+  }
+}
+
+function hashOf(content: Uint8Array | string): string {
+  return createHash('sha256').update(content).digest('base64');
 }

@@ -8,6 +8,7 @@ import {
   type ServiceHooks,
   ServiceReason,
   serviceOf,
+  splitIssues,
 } from '@smalti/core/internal';
 import type {
   CallsOf,
@@ -160,7 +161,8 @@ export class TestService<Commands, Queries> {
     } catch (cause) {
       if (!(cause instanceof RejectCommand)) throw cause;
       if (cause.reason === ServiceReason.timeLimit) this.#gapsMs += GAP_MS;
-      throw new SmaltiError('REJECTED', cause.message, { outcome: 'not-applied', cause });
+      const facts = splitIssues(cause);
+      throw new SmaltiError('REJECTED', facts.cause.message, { outcome: 'not-applied', ...facts });
     }
   }
 
