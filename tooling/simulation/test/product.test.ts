@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { often, seeds, THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
+import { ARCHIVE_SITUATIONS, SWITCH_STEPS } from '../src/product/archive/seeds.ts';
 import { chooseSeeds, missingFeatures, THOROUGH_ONLY } from '../src/product/coverage.ts';
 import { FAULTS, WORKLOADS } from '../src/product/plan.ts';
 import { SERVICE_FAULTS } from '../src/product/service/faults.ts';
@@ -30,13 +31,13 @@ const RARE_SERVICE_SEEDS = {
 };
 const PROCESSES = 2;
 /** The situations that the faults must cause in every run, and in a thorough one. */
-const FAULT_SITUATIONS = ['close that drains', 'lock held at a close', 'restore by time'];
-const RARE_FAULT_SITUATIONS = [
-  'close that times out',
-  'burst longer than a second',
-  'restore to a time before a clock was set back',
+const FAULT_SITUATIONS = [
+  'close that drains',
+  'lock held at a close',
+  'time that is selected',
   'archive with a fork',
 ];
+const RARE_FAULT_SITUATIONS = ['close that times out', 'burst longer than a second', 'time that is warned'];
 /** The liveness checks apply only while a cluster is calm, so they would pass if it hardly ever was. */
 const MIN_CALM_CALLS = 1_000;
 
@@ -103,6 +104,19 @@ describe('the simulation of the whole product', { timeout: often(600_000, 3_600_
     ];
     expect(expected.filter((name) => countOf(name) === 0)).toEqual([]);
   });
+
+  it.runIf(THOROUGH)(
+    'finds that the archive keeps its promises under forks, gaps and wrong clocks',
+    async () => {
+      const names = seeds([1, 2, 3, 4, 5, 6], 40).map((seed) => `archive-${seed}`);
+      const countOf = await runSeeds(names, PROCESSES);
+      const expected = [
+        ...Object.keys(ARCHIVE_SITUATIONS).map((name) => `archive seed with ${name}`),
+        ...SWITCH_STEPS.map((step) => `crash at the ${step} of a switch`),
+      ];
+      expect(expected.filter((name) => countOf(name) === 0)).toEqual([]);
+    },
+  );
 
   it.runIf(THOROUGH).each([...DEFAULT_SEEDS, ...SERVICE_SEEDS])(
     'replays seed %s exactly, with a timeline',

@@ -7,15 +7,15 @@ import type { SimNode } from '@smalti/simulator';
 import type { Collections, Smalti, SmaltiClient } from 'smalti';
 import { TestClient, TestNode, type TestNodeConfig } from 'smalti/internal';
 import { App, formatError } from './app.ts';
+import { FaultyArchive } from './archive/faulty-archive.ts';
+import { TrueLog } from './archive/true-log.ts';
 import { CalmTracker } from './calm.ts';
 import { createProbe } from './client-probe.ts';
 import { Credentials, ticketValidator } from './credentials.ts';
-import { FaultyArchive } from './faulty-archive.ts';
 import { trackReservations } from './leak-check.ts';
 import { type Entry, ObservedMachine } from './observed-machine.ts';
 import type { RunningWorkload, Shape, Workload } from './plan.ts';
 import { redisProtocols } from './redis.ts';
-import type { DatedEntry } from './restore-times.ts';
 import { Deployment } from './service/deployment.ts';
 import { FOREVER_MS, type World } from './world.ts';
 
@@ -78,8 +78,8 @@ export class Cluster {
   readonly credentials = new Credentials();
   /** The time and the results of each applied entry with commands, by index. Only a run with a restore records them. */
   readonly results = new Map<number, unknown[]>();
-  /** The date of each applied entry, in log order. Only a cluster with an archive records them. */
-  readonly datedEntries: DatedEntry[] = [];
+  /** The log with which the archive is compared; null without an archive, and in a restored cluster. */
+  readonly trueLog: TrueLog | null;
   /** The time in the last write of a client's probe that was acknowledged. */
   lastProbeAt = 0;
   /** The state machine version of the nodes that start from now on; null for the newest. */
@@ -111,6 +111,7 @@ export class Cluster {
     this.prefix = prefix;
     this.machineVersion = prefix === '' ? this.shape.machineVersion : null;
     this.callMs = 50 + (this.shape.clients === 0 ? 5 : 7) * this.shape.maxDelayMs;
+    this.trueLog = this.shape.hasArchive && prefix === '' ? new TrueLog(world, 'original', this.nodes) : null;
     this.calm = new CalmTracker(this);
     this.deployment = this.shape.service === undefined ? null : new Deployment(this, this.shape.service);
     this.workloads = workloads.map((workload) => workload.create(this));
@@ -124,12 +125,8 @@ export class Cluster {
     return this.nodes.filter(isEphemeral);
   }
 
-  /** The running node that leads in the highest term. */
   get leader(): TestNode | undefined {
-    const termOf = (node: TestNode) => statusOf(node)?.term ?? 0;
-    return this.nodes
-      .filter((node) => statusOf(node)?.role === 'leader')
-      .sort((a, b) => termOf(b) - termOf(a))[0];
+    return findLeader(this.nodes);
   }
 
   /** The leader's group time; null without a leader. */
@@ -183,6 +180,7 @@ export class Cluster {
     const heap = shape.hasMemoryLimit ? FAKE_HEAP : undefined;
     const node = new TestNode(id, world.hosts, { options, peers, settings, protocols, heap });
     this.deployment?.interceptReads(node);
+    this.trueLog?.follow(node);
     this.nodes.push(node);
     return node;
   }
@@ -205,8 +203,9 @@ export class Cluster {
     this.world.note(host.id, 'starts');
     if (host instanceof TestClient) return void this.#startClient(host);
     const version = this.machineVersion;
-    const { archive, sim } = this.world;
-    const connection = new FaultyArchive(sim, archive, () => {});
+    const { archive, archiveOracle, sim } = this.world;
+    const connection =
+      this.trueLog === null ? new FaultyArchive(sim, archive, () => {}) : archiveOracle.connect(this.trueLog);
     Object.defineProperty(connection, 'faults', { get: () => this.archiveFaults });
     const { hasArchive, credential } = this.shape;
     const machine = () =>
@@ -329,12 +328,10 @@ export class Cluster {
   #createObserver(): (entry: Entry) => void {
     let [lastIndex, isFirst] = [0, false];
     return (entry) => {
-      const { index, time, leadMs = 0, result } = entry;
+      const { index, time, result } = entry;
       // An entry can have several commands.
       if (index !== lastIndex) [lastIndex, isFirst] = [index, index > this.#lastObservedIndex];
       if (!isFirst) return;
-      if (this.shape.hasArchive && index > this.#lastObservedIndex)
-        this.datedEntries.push({ index, time: time - leadMs, leadMs, appliedAt: this.world.wallNow });
       this.#lastObservedIndex = index;
       if ('result' in entry && this.world.plan.restores)
         this.results.set(index, [...(this.results.get(index) ?? [time]), structuredClone(result)]);
@@ -452,6 +449,12 @@ export class Cluster {
       if (process.alive) await this.#startClient(client);
     }
   }
+}
+
+/** Returns the running node that leads in the highest term. */
+export function findLeader(nodes: readonly TestNode[]): TestNode | undefined {
+  const termOf = (node: TestNode) => statusOf(node)?.term ?? 0;
+  return nodes.filter((node) => statusOf(node)?.role === 'leader').sort((a, b) => termOf(b) - termOf(a))[0];
 }
 
 export function isEphemeral(host: TestNode | TestClient): boolean {

@@ -9,8 +9,9 @@ import {
 import { formatPromise } from './promises.ts';
 import type { World } from './world.ts';
 
-/** A plain number is a seed of the keyspace, and the other form is one of a service. */
-type Seed = number | { readonly number: number; readonly isPaged: boolean };
+/** The prefix of a seed's name selects its kind. A seed of the keyspace has none. */
+type Prefix = '' | 'service-' | 'paged-service-' | 'archive-';
+type Seed = { readonly prefix: Prefix; readonly number: number };
 
 const DEFAULT_SEEDS = 100;
 /** A failure prints this many of the last lines of its timeline. */
@@ -23,19 +24,25 @@ const USAGE = `sim --product: simulates the whole product, with real nodes, serv
   --hours H      run seeds for H hours of real time
   --seed N       run one seed, and print its whole timeline; a list such as 3,17 prints no timelines
   --service      run the seeds with a service instead: service-N and paged-service-N for each number N; --seed takes these names too
+  --archive      run the seeds archive-N instead, which have forks, gaps and wrong clocks; the odd ones run a service
 
 Every fourth seed runs in liveness mode. Exits with 0 if every promise held, with 1 if not, and with 2 if a flag is invalid.`;
 
 /** The command `sim --product`. */
 export const simulateProduct = defineCommand(USAGE, parseFlags, async ({ selected, isSingle }, print) => {
   const { drawPlan, drawServicePlan } = await import('./plan.ts');
+  const { drawArchivePlan } = await import('./archive/seeds.ts');
   const { runPlan } = await import('./run.ts');
   const counts = new Map<string, number>();
   let [seeds, virtualMs] = [0, 0];
-  for (const seed of selected) {
-    const world = await runPlan(
-      typeof seed === 'number' ? drawPlan(seed) : drawServicePlan(seed.number, seed.isPaged),
-    );
+  const drawers = {
+    '': drawPlan,
+    'service-': (number: number) => drawServicePlan(number, false),
+    'paged-service-': (number: number) => drawServicePlan(number, true),
+    'archive-': drawArchivePlan,
+  };
+  for (const { prefix, number } of selected) {
+    const world = await runPlan(drawers[prefix](number));
     seeds += 1;
     virtualMs += world.sim.now;
     for (const [name, count] of world.counts) counts.set(name, (counts.get(name) ?? 0) + count);
@@ -69,22 +76,29 @@ function formatReport({ plan, timeline, violation, sim }: World, maxLines: numbe
 
 /** @throws Error that names the invalid flag. */
 function parseFlags(args: readonly string[]) {
-  const values = parseValues(args, { ...SEED_FLAGS, product: BOOLEAN_FLAG, service: BOOLEAN_FLAG });
+  const values = parseValues(args, {
+    ...SEED_FLAGS,
+    product: BOOLEAN_FLAG,
+    service: BOOLEAN_FLAG,
+    archive: BOOLEAN_FLAG,
+  });
   const seeds = selectSeeds(values, DEFAULT_SEEDS);
   const listed = values.seed?.split(',').map(parseSeed);
+  const prefixes: Prefix[] = values.service ? ['service-', 'paged-service-'] : [];
+  if (values.archive) prefixes.push('archive-');
   return {
-    selected: values.service ? withServices(listed ?? seeds) : (listed ?? seeds),
+    selected: withPrefixes(listed ?? seeds, prefixes.length > 0 ? prefixes : ['']),
     isSingle: listed?.length === 1,
   };
 }
 
-function parseSeed(text: string): Seed {
-  const [, paged, digits] = /^(paged-)?service-(.*)$/.exec(text) ?? [];
+function parseSeed(text: string): Seed | number {
+  const [, prefix, digits] = /^(service-|paged-service-|archive-)(.*)$/.exec(text) ?? [];
   const number = parseInteger('--seed', digits ?? text);
-  return digits === undefined ? number : { number, isPaged: paged !== undefined };
+  return prefix === undefined ? number : { prefix: prefix as Prefix, number };
 }
 
-function* withServices(seeds: Iterable<Seed>): Iterable<Seed> {
+function* withPrefixes(seeds: Iterable<Seed | number>, prefixes: readonly Prefix[]): Iterable<Seed> {
   for (const seed of seeds)
-    yield* typeof seed === 'number' ? [false, true].map((isPaged) => ({ number: seed, isPaged })) : [seed];
+    yield* typeof seed === 'number' ? prefixes.map((prefix) => ({ prefix, number: seed })) : [seed];
 }

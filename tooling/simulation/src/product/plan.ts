@@ -1,6 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { SimRandom } from '@smalti/simulator';
 import type { App } from './app.ts';
+import type { ArchivePlan } from './archive/seeds.ts';
 import type { Cluster } from './cluster.ts';
 import type { Entry } from './observed-machine.ts';
 import { SERVICE_FAULTS } from './service/faults.ts';
@@ -115,6 +116,8 @@ export interface Plan {
   readonly restores: boolean;
   /** True if a copy of the data directories runs for a while after the faults, with the same archive. */
   readonly copies?: boolean;
+  /** Set for a seed `archive-N`, which has its own course instead of workloads and faults. */
+  readonly archive?: ArchivePlan;
 }
 
 export const WORKLOADS = await importFolder<Workload>('workloads', 'workload');

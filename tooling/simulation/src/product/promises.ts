@@ -55,7 +55,7 @@ export const PROMISES = {
     subject: 'Data',
     text: 'The [archive](../operating/backup.md) receives every acknowledged write, and each listed point restores to the state at its index or time, in its own history.',
     conditions:
-      "The newest 10 seconds, plus one upload, may be missing. Store outages can leave gaps, which [can hide](../internals/archive.md#limits) a wrong clock or a copy's writes. Ambiguous times are refused. After a wrong clock, restore a service, or any other state machine without calendar time, by index.",
+      "The newest 10 seconds, plus one upload, may be missing. Store outages can leave gaps. A time that the cluster's clock showed twice is refused, and one that it jumped over gets a warning. Copied data directories have [limits](../internals/archive.md#limits), and [layout 1](../internals/archive-layout-1.md#limits) has more.",
   },
   'majority-makes-progress': {
     subject: 'Availability',

@@ -2,21 +2,22 @@ import type { Smalti } from 'smalti';
 import type { TestNode } from 'smalti/internal';
 import { App, formatError } from './app.ts';
 import {
+  auditOriginal,
   checkReplay,
-  findOriginalHistory,
   pickPoint,
   restore,
   verifyBackups,
   waitForBackup,
-} from './backups.ts';
+  waitForNewLayout,
+} from './archive/backups.ts';
+import { runCopy } from './archive/copied-directories.ts';
+import { runArchivePlan } from './archive/seeds.ts';
 import { canBeCalm } from './calm.ts';
 import { Cluster, statusOf } from './cluster.ts';
-import { runCopy } from './copied-directories.ts';
 import { withstandGreedyHolder } from './greedy-holder.ts';
 import { checkForLeaks, possibleOrphans } from './leak-check.ts';
 import { FAULTS, type Fault, type Plan, WORKLOADS, type Workload } from './plan.ts';
 import { expectMajorityProgress, healAll, waitForAllMembers } from './recovery.ts';
-import { checkTimes } from './restore-times.ts';
 import { SERVICE_FAULTS } from './service/faults.ts';
 import { SERVICE_WORKLOAD, setUpService } from './service/workload.ts';
 import { preload, withVirtualGlobals } from './virtual-globals.ts';
@@ -54,7 +55,8 @@ export async function runPlan(plan: Plan): Promise<World> {
 }
 
 async function runClusters(world: World): Promise<void> {
-  const { shape, restores } = world.plan;
+  const { shape, restores, archive } = world.plan;
+  if (archive !== undefined) return await runArchivePlan(world, archive);
   const workloads = shape.service
     ? [SERVICE_WORKLOAD]
     : world.plan.workloads.map((name) => WORKLOADS.get(name) as Workload);
@@ -67,11 +69,10 @@ async function runClusters(world: World): Promise<void> {
   await runCluster(first);
   if (!shape.hasArchive) return;
   await verifyBackups(world);
-  const history = await findOriginalHistory(world);
-  const times = await checkTimes(first, history);
+  const history = await auditOriginal(first);
   if (!restores) return;
 
-  const point = await pickPoint(world, history, times);
+  const point = await pickPoint(world, history);
   world.note('operator', `restores index ${point.index} from the checkpoint at ${point.checkpoint.index}`);
   world.count('fault restore');
   const second = new Cluster(world, 'r', workloads);
@@ -88,6 +89,8 @@ async function runCluster(cluster: Cluster): Promise<void> {
   for (const node of cluster.nodes) await cluster.start(node);
   await waitForAllMembers(cluster);
   if (cluster.deployment !== null) await setUpService(cluster, cluster.deployment);
+  // The old layout promises less about wrong clocks and copies. The archive seeds inject faults into the switch.
+  if (shape.hasArchive) await waitForNewLayout(world);
   if (shape.hasGreedyHolder) await withstandGreedyHolder(cluster);
   for (let i = 1; i <= shape.clients; i++) await cluster.start(cluster.addClient(`${cluster.prefix}c${i}`));
 

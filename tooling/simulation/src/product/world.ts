@@ -2,6 +2,7 @@ import type { LoggerLike } from '@smalti/platform-node';
 import type { SimRandom, Simulation } from '@smalti/simulator';
 import { MemoryArchive } from '@smalti/storage-memory';
 import { TestHosts } from 'smalti/internal';
+import { ArchiveOracle } from './archive/oracle.ts';
 import type { Plan } from './plan.ts';
 import type { PromiseName, Violation } from './promises.ts';
 import { WallClocks } from './wall-clocks.ts';
@@ -22,6 +23,7 @@ export class World {
   readonly random: SimRandom;
   readonly clocks: WallClocks;
   readonly archive = new MemoryArchive();
+  readonly archiveOracle: ArchiveOracle;
   /** The data that applications keep outside of Smalti, by workload. */
   readonly externalData = new Map<string, unknown>();
   readonly timeline: string[] = [];
@@ -40,6 +42,7 @@ export class World {
     this.sim = this.hosts.time.simulation;
     this.random = this.sim.random.fork('operator');
     this.clocks = new WallClocks(this.sim);
+    this.archiveOracle = new ArchiveOracle(this);
     this.failed = new Promise((resolve) => {
       this.#resolveFailed = resolve;
     });

@@ -1,12 +1,12 @@
 import { type Bug, bugsFor } from '../bug.ts';
-import { CLIENTS, forced, SLOW_COMMAND_SHAPE } from './forced-plan.ts';
+import { archiveSeed, CLIENTS, forced, SLOW_COMMAND_SHAPE } from './forced-plan.ts';
 
 const ITERATOR_FILE = 'packages/core/src/building-blocks/closable-iterator.ts';
 const TURN_FILE = 'packages/collections/src/locks/contention-turn.ts';
 const CHANGES_FILE = 'packages/keyspace/src/storage/changes/changes.ts';
 const SUBSCRIPTIONS_FILE = 'packages/client/src/subscriptions.ts';
 
-/** Bugs in transactions, watches, scripts and restores. */
+/** Bugs in transactions, watches, scripts, archives and restores. */
 export const DATA_BUGS: readonly Bug[] = [
   ...bugsFor(forced(['transactions'], ['stampede']), /attempts|without a fault/, {
     'conflicts-take-no-lock': {
@@ -83,27 +83,38 @@ export const DATA_BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...bugsFor(
-    forced(['registers'], ['wrong-clock'], { hasArchive: true, durable: 1 }),
-    /^backups-restore: the time of entry \d+ selects/,
-    {
-      'stale-clock-hides-time': {
-        what: 'A restore to a time ends where a stale clock was corrected, and has the later writes',
-        seed: 2,
-        marks: { 'is-correction': 'false', 'time-is-certain': 'true' },
-      },
+  ...bugsFor(archiveSeed('twins'), /mixes the states of two clusters/, {
+    'terms-are-not-random': {
+      what: 'The leaders of a cluster and of its copy begin the same epoch, because a term has no random bytes',
+      marks: { 'term-is-random': 'new Uint8Array(length)' },
     },
-  ),
-  ...bugsFor(
-    forced(['registers'], [], { hasArchive: true }, { copies: true }),
-    /the archive shows one history/,
-    {
-      'fork-inside-segments': {
-        what: 'Two logs count as one history if the ends of their segments fit together',
-        marks: { 'first-entries': '[]', 'differing-segments': '[]' },
-      },
+  }),
+  ...bugsFor(archiveSeed('in a gap'), /mixes the states of two clusters/, {
+    'epochs-are-not-compared': {
+      what: 'A history includes every object up to its last index, whichever epoch the object names',
+      marks: { 'epoch-matches': 'true' },
     },
-  ),
+    'jump-counts-as-shown': {
+      what: 'A restore takes the times that the clock has jumped over for times that it has shown',
+      file: 'packages/backup/src/ancestry/clock-passes.ts',
+      find: 'time - jumpMs - previousLeadMs',
+      replace: 'time - previousLeadMs',
+      symptom: /has not shown it twice|without a warning/,
+    },
+  }),
+  ...bugsFor(archiveSeed('idle original'), /the copy deletes a state that it shares with the original/, {
+    'shared-ancestors-deleted': {
+      what: 'Retention deletes ancestors that another history contains too',
+      marks: { 'object-is-exclusive': 'true' },
+    },
+    'idle-original-stays-hidden': {
+      what: 'An idle leader archives no entry when it sees the epoch of a copy',
+      seed: 2,
+      file: 'packages/backup/src/ancestry/epoch-keeper.ts',
+      find: "await this.leadership.propose('appendEntry', signal);",
+      replace: ';',
+    },
+  }),
   ...bugsFor(forced(['imports'], ['crash'], { tuning: 'default' }), /^watches-miss-nothing:/, {
     'watch-resumes-in-dropped-entry': {
       what: 'A watch resumes in the middle of an entry whose first changes the node has dropped',

@@ -1,3 +1,4 @@
+import type { ArchivePlan } from '../../product/archive/seeds.ts';
 import type { Plan, Shape } from '../../product/plan.ts';
 
 const DEFAULT_SHAPE: Shape = {
@@ -40,4 +41,10 @@ export function forced(
     const { violation } = await (await import('../../product/run.ts')).runPlan({ ...plan, ...rest, seed });
     return violation === null ? [] : [`${violation.promise}: ${violation.text}`];
   };
+}
+
+/** Returns the run of an archive seed with a sole voter and this kind of fork. */
+export function archiveSeed(fork: ArchivePlan['fork']) {
+  const shape = { durable: 1, isEmbedded: false, tuning: 'default', hasArchive: true } as const;
+  return forced([], [], shape, { restores: true, archive: { hasHandover: false, fork } });
 }

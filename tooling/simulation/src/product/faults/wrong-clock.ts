@@ -2,7 +2,7 @@ import type { Cluster } from '../cluster.ts';
 import type { Fault } from '../plan.ts';
 
 const HOUR_MS = 3_600_000;
-export const MAX_SKEW_MS = 10_000;
+const MAX_SKEW_MS = 10_000;
 
 /** Gives each node's wall clock an error of its own. */
 async function skewClocks(cluster: Cluster): Promise<void> {

@@ -1,13 +1,6 @@
 /** Checks the archive of a cluster, and restores it as the first node of a new one. */
 import { inspect, isDeepStrictEqual } from 'node:util';
-import {
-  ArchiveClient,
-  type ArchivedCheckpoint,
-  ArchivedHistory,
-  CheckpointDownload,
-  listCheckpoints,
-  type RestorePoint,
-} from '@smalti/backup';
+import { CheckpointDownload, listCheckpoints, type RestorePoint } from '@smalti/backup';
 import {
   type ClusterId,
   type GroupLog,
@@ -16,30 +9,32 @@ import {
   toHex,
   toPeerId,
 } from '@smalti/core';
-import { nodeHasher as hasher, inlineCompressor } from '@smalti/platform-node';
+import { nodeHasher as hasher } from '@smalti/platform-node';
 import { appendArchived, bootstrapFromCheckpoint, continueFromCheckpoint } from '@smalti/raft';
 import type { TestNode } from 'smalti/internal';
-import { formatError } from './app.ts';
-import type { Cluster } from './cluster.ts';
-import { MAX_RECOVERY_MS, type World } from './world.ts';
+import { formatError } from '../app.ts';
+import type { Cluster } from '../cluster.ts';
+import { MAX_RECOVERY_MS, type World } from '../world.ts';
+import { type AuditedHistory, NEVER_ABORTED } from './oracle.ts';
+import type { TrueLog } from './true-log.ts';
 
-export const { signal: NEVER_ABORTED } = new AbortController();
 /** A node retries a failed backup after a minute at most, and a request can hang for another. */
-const MAX_BACKUP_MS = 2 * MAX_RECOVERY_MS;
+export const MAX_BACKUP_MS = 2 * MAX_RECOVERY_MS;
 
-export function createArchiveClient(world: World): ArchiveClient {
-  const { ports } = world.sim.node('operator');
-  return new ArchiveClient(world.archive, {
-    ...ports,
-    hasher,
-    compressor: inlineCompressor(ports.scheduler),
+/** Waits until the archive has a checkpoint in layout 2, and the old log has ended if there is one. */
+export async function waitForNewLayout(world: World): Promise<void> {
+  const has = (pattern: RegExp) => [...world.archive.objects.keys()].some((key) => pattern.test(key));
+  await world.eventually('backups-restore', MAX_BACKUP_MS, () => {
+    if (!has(/^v2\/.*\/manifests\//)) return 'the archive has no checkpoint in layout 2';
+    return has(/^log\//) && !has(/\/ends\//) ? 'the old log has not ended' : null;
   });
+  if (has(/\/ends\//)) world.count('handover');
 }
 
 /** Waits until the archive has the cluster's entry at `index`. */
 export function waitForBackup(world: World, cluster: string, index: number): Promise<void> {
   return world.eventually('backups-restore', MAX_BACKUP_MS, async () => {
-    const listed = await listCheckpoints(createArchiveClient(world), NEVER_ABORTED);
+    const listed = await listCheckpoints(world.archiveOracle.createClient(), NEVER_ABORTED);
     const hasEntry = listed.some((each) => each.cluster === cluster && each.index >= index);
     return hasEntry ? null : `no backup has entry ${index}`;
   });
@@ -47,7 +42,7 @@ export function waitForBackup(world: World, cluster: string, index: number): Pro
 
 /** Verifies all checkpoints. No node may be running, because retention could delete one meanwhile. */
 export async function verifyBackups(world: World): Promise<void> {
-  const client = createArchiveClient(world);
+  const client = world.archiveOracle.createClient();
   for (const backup of await listCheckpoints(client, NEVER_ABORTED)) {
     await CheckpointDownload.open(client, backup, NEVER_ABORTED)
       .then((download) => download.verify())
@@ -57,15 +52,14 @@ export async function verifyBackups(world: World): Promise<void> {
   }
 }
 
-/** Returns the history of the original cluster, which outlives any copy of it. */
-export async function findOriginalHistory(world: World): Promise<ArchivedHistory> {
-  const client = createArchiveClient(world);
-  const [{ cluster }] = (await listCheckpoints(client, NEVER_ABORTED)) as [ArchivedCheckpoint];
-  const histories = await ArchivedHistory.list(client, cluster, NEVER_ABORTED);
-  if (histories.length > 1 && !world.plan.copies)
-    world.fail('backups-restore', `one cluster has ${histories.length} histories`);
-  const timeOf = ({ checkpoints }: ArchivedHistory): number => checkpoints.at(-1)?.time ?? 0;
-  return histories.sort((a, b) => timeOf(a) - timeOf(b)).at(-1) as ArchivedHistory;
+/** Audits the archive, and returns the history of a cluster that has stopped. */
+export async function auditOriginal({ world, trueLog }: Cluster): Promise<AuditedHistory> {
+  const histories = (await world.archiveOracle.audit()).filter(({ logs }) =>
+    logs.includes(trueLog as TrueLog),
+  );
+  const [own] = histories.sort((a, b) => a.logs.length - b.logs.length);
+  if (own === undefined) throw new Error('the archive has no history of the original');
+  return own;
 }
 
 /**
@@ -74,25 +68,26 @@ export async function findOriginalHistory(world: World): Promise<ArchivedHistory
  */
 export async function pickPoint(
   world: World,
-  history: ArchivedHistory,
-  times: readonly number[],
+  { history, whole, times }: AuditedHistory,
 ): Promise<RestorePoint> {
   const { random } = world;
   const ofTimes = world.sim.random.fork('restore by time');
-  const checkpoints = [
-    random.pick([...(await history.wholeCheckpoints(NEVER_ABORTED)).keys()].sort(byIndex)),
-  ];
+  const checkpoints = [random.pick(whole)];
   const { from, to } = random.pick(history.ranges(checkpoints));
   const index = from.index + (random.chance(0.2) ? 0 : random.below(to.index - from.index + 1));
   const target = times.length > 0 && ofTimes.chance(0.4) ? { time: ofTimes.pick(times) } : { index };
-  const point = await history.find(target, NEVER_ABORTED, 'index' in target ? checkpoints : undefined);
+  const point = await history.find(target, NEVER_ABORTED, 'index' in target ? checkpoints : whole);
   if (point === null) throw new Error(`${JSON.stringify(target)} is offered, but cannot be restored`);
   return point;
 }
 
 /** Fills the stores of a node that has never run, as `smalti restore` fills a data directory. */
 export async function restore(world: World, point: RestorePoint, node: TestNode): Promise<void> {
-  const download = await CheckpointDownload.open(createArchiveClient(world), point.checkpoint, NEVER_ABORTED);
+  const download = await CheckpointDownload.open(
+    world.archiveOracle.createClient(),
+    point.checkpoint,
+    NEVER_ABORTED,
+  );
   const { log, checkpoints } = node.openStores({ ...node.host.ports, hasher, logger: silentLogger } as never);
   const { root } = download;
   const { incarnation } = log.identity;
@@ -128,10 +123,6 @@ export function checkReplay(original: Cluster, restored: Cluster, point: Restore
         `entry ${index} has another effect after the restore: ${inspect(after)}, not ${inspect(before)}`,
       );
   }
-}
-
-function byIndex(a: ArchivedCheckpoint, b: ArchivedCheckpoint): number {
-  return a.index - b.index;
 }
 
 function toPromise<T = void>(submit: (done: StoreCallback<T>) => void): Promise<T> {

@@ -1,0 +1,142 @@
+import { type Entry, EntryKind, type GroupLog, type Index, payloadOf } from '@smalti/core';
+import { decodeOutcome } from '@smalti/core/checkpoint';
+import { leadChangeOf } from '@smalti/raft/internal';
+import type { TestNode } from 'smalti/internal';
+import { CALENDAR_SETTLE_MS } from '../wall-clocks.ts';
+import type { World } from '../world.ts';
+import type { DatedPoint } from './restore-times.ts';
+
+/** The date of a command may differ this much from settled clocks. Every wrong clock of an archive seed is further off. */
+const MAX_DATE_ERROR_MS = 3_000;
+/** The first byte of the payload of a switch. Only faults use it, to aim a crash. */
+const SWITCH_RECORD_TYPE = 4;
+
+/** An entry that a leader has created. A cluster and its copy share the points from before the copy, and no others. */
+export interface TruePoint extends DatedPoint {
+  readonly previous: TruePoint | undefined;
+  /** The time on the wall clocks of a majority, if the entry is a command and those clocks had settled. */
+  readonly wallTime: number | null;
+  /** The agreed root, if the entry is the marker of a checkpoint. */
+  root?: string;
+}
+
+/** Records the whole log of a cluster from the writes to its nodes' stores, so that neither compaction nor the archive affects it. */
+export class TrueLog {
+  readonly name: string;
+  /** The log whose data directories were copied. */
+  readonly original: TrueLog | undefined;
+  /** Called when a leader creates the record that switches the archive's layout. */
+  onSwitchRecord: (() => void) | null = null;
+  readonly #world: World;
+  readonly #nodes: readonly TestNode[];
+  /** All entries by term and index, including those that were never committed. */
+  readonly #created: Map<string, TruePoint>;
+  readonly #committed: TruePoint[];
+  readonly #openLogs = new Map<TestNode, GroupLog>();
+  #clocks = { description: '', since: 0 };
+
+  /** @param nodes the cluster's own list of its members. */
+  constructor(world: World, name: string, nodes: readonly TestNode[], original?: TrueLog) {
+    this.name = name;
+    this.original = original;
+    this.#world = world;
+    this.#nodes = nodes;
+    this.#created = new Map(original === undefined ? [] : original.#created);
+    this.#committed = [...(original?.points ?? [])];
+  }
+
+  /** The committed entries. The point of entry `i` is at `i - 1`. */
+  get points(): readonly TruePoint[] {
+    for (const [node, log] of this.#openLogs)
+      this.#noteCommit(log, node.process?.member.group.log?.commit ?? 0);
+    return this.#committed;
+  }
+
+  contains(point: TruePoint): boolean {
+    return this.points[point.entry.index - 1] === point;
+  }
+
+  /** Follows the stores of a node that has not started yet. */
+  follow(node: TestNode): void {
+    const openStores = node.openStores.bind(node);
+    node.openStores = (platform) => {
+      const stores = openStores(platform);
+      const openGroup = stores.log.openGroup.bind(stores.log);
+      stores.log.openGroup = (group, done) =>
+        openGroup(group, (error, log) => {
+          if (error === null) this.#followLog(node, log);
+          done(error, log);
+        });
+      return stores;
+    };
+  }
+
+  #followLog(node: TestNode, log: GroupLog): void {
+    this.#openLogs.set(node, log);
+    const write = log.write.bind(log);
+    log.write = (change, done) => {
+      write(change, done);
+      for (const entry of change.entries ?? []) this.#noteEntry(node, log, entry);
+    };
+  }
+
+  #noteEntry(node: TestNode, log: GroupLog, entry: Entry): void {
+    const key = `${entry.term} ${entry.index}`;
+    // A sole voter repeats a term if it crashes before the term is durable.
+    if (isSameEntry(entry, this.#created.get(key)?.entry)) return;
+    const previous = this.#pointIn(log, entry.index - 1);
+    const leadMs =
+      leadChangeOf(entry)?.leadMs ?? (previous ? previous.entry.stamp - previous.calendarTime : 0);
+    this.#created.set(key, {
+      entry,
+      previous,
+      trueTime: this.#world.wallNow,
+      calendarTime: entry.stamp - leadMs,
+      wallTime: this.#readSettledClocks(node, entry),
+    });
+    if (entry.kind === EntryKind.empty && payloadOf(entry)[0] === SWITCH_RECORD_TYPE) this.onSwitchRecord?.();
+  }
+
+  #pointIn(log: GroupLog, index: number): TruePoint | undefined {
+    return this.#created.get(`${log.termAt(index as Index)} ${index}`);
+  }
+
+  #noteCommit(log: GroupLog, commit: number): void {
+    const committed = this.#committed;
+    if (commit <= committed.length) return;
+    const added: TruePoint[] = [];
+    // A follower can learn of a commit before it has written the entry.
+    let point = this.#pointIn(log, Math.min(commit, log.last.index));
+    for (; point !== undefined && point.entry.index > committed.length; point = point.previous)
+      added.push(point);
+    for (const each of added.reverse()) {
+      const { entry, calendarTime, wallTime } = each;
+      committed.push(each);
+      const outcome = entry.kind === EntryKind.outcome ? decodeOutcome(payloadOf(entry)) : null;
+      if (outcome?.verdict === 'agreed') (committed[outcome.marker - 1] as TruePoint).root = outcome.root;
+      const errorMs = Math.round(calendarTime - (wallTime ?? calendarTime));
+      if (Math.abs(errorMs) > MAX_DATE_ERROR_MS)
+        this.#world.fail(
+          'backups-restore',
+          `the date of entry ${entry.index} of the ${this.name} is ${errorMs} ms off the clocks of a majority`,
+        );
+    }
+  }
+
+  #readSettledClocks(leader: TestNode, { term, kind }: Entry): number | null {
+    const world = this.#world;
+    const offsets = this.#nodes.map(({ id, host }) =>
+      host.running && !host.process.paused && world.isLinkHealthy(leader.id, id) ? host.wall.offset : null,
+    );
+    const description = `${term} ${offsets}`;
+    if (description !== this.#clocks.description) this.#clocks = { description, since: world.sim.now };
+    if (kind !== EntryKind.command || world.sim.now - this.#clocks.since < CALENDAR_SETTLE_MS) return null;
+    const voters = world.plan.shape.durable || 3;
+    const offset = offsets.find((one) => 2 * offsets.filter((other) => other !== one).length < voters);
+    return offset == null ? null : world.wallNow + offset;
+  }
+}
+
+export function isSameEntry(a: Entry, b: Entry | undefined): boolean {
+  return b !== undefined && Buffer.compare(a.frame, b.frame) === 0;
+}
