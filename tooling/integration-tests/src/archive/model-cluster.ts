@@ -6,6 +6,7 @@ import {
   LogUploader,
   type Upload,
 } from '@smalti/backup';
+import { ArchiveWriter } from '@smalti/backup/internal';
 import {
   type ChunkName,
   type CommittedLog,
@@ -13,6 +14,7 @@ import {
   silentLogger,
   silentMeter,
 } from '@smalti/core';
+import type { AncestryPort } from '@smalti/core/internal';
 import { ArchiveMemory, Archiver, type ArchiverDeps } from '@smalti/node/internal';
 import { nodeHasher as hasher } from '@smalti/platform-node';
 import { FaultyArchive } from '@smalti/simulation/faulty-archive';
@@ -30,13 +32,19 @@ import {
 const ARCHIVE_EVERY_MS = 5_000;
 /** The default retention, with the tolerance for gaps that a node gives it. Small packs make generations short. */
 const OPTIONS = { packBytes: 2_048, maxGapMs: ARCHIVE_EVERY_MS * CALENDAR_SPEEDUP + 3_600_000 };
+/** The default wait of a new leader would last four of the model's days. */
+const WRITER_OPTIONS = { isRequested: false, everyMs: ARCHIVE_EVERY_MS, deleteAfterMs: 2_000 };
 const POLL_MS = 200;
 const FOREVER_MS = 1e12;
+
+/** A group with an older member writes layout 1, and any other group layout 2. */
+export type Layout = 1 | 2;
 
 /** The surroundings that a cluster shares with its copy. */
 export interface Environment {
   readonly sim: Simulation;
   readonly archive: MemoryArchive;
+  readonly layout: Layout;
   note(source: string, text: string): void;
   /** Called after a node of `log` has written or deleted an object. */
   changed(log: ModelLog, key: string): void;
@@ -91,6 +99,8 @@ export class ModelNode {
   readonly #cluster: ModelCluster;
   #process: { readonly archiver: Archiver; readonly connection: FaultyArchive } | null = null;
   #isLeader = false;
+  /** The last term in which this node has led. */
+  #term = 0;
   /** The commit index and the lead while the node is cut off from its peers; otherwise null. */
   #stateAtIsolation: { readonly commit: number; readonly leadMs: number } | null = null;
   /** The index of the last checkpoint that the node has installed in place of its log. */
@@ -134,34 +144,14 @@ export class ModelNode {
     connection.pageKeys = 250;
     Object.defineProperty(connection, 'faults', { get: () => cluster.archiveFaults });
     const client = new ArchiveClient(connection, platform);
-    const uploader = new ArchiveUploader(client, { ...OPTIONS, warn });
-    const upload = uploader.upload.bind(uploader);
-    uploader.upload = async (given: Upload) => {
-      const checkpoint = await upload(given);
-      site.acknowledged(checkpoint);
-      return checkpoint;
-    };
+    const ancestry = this.#createFakeAncestry();
     const archiver = new Archiver({
       group: this.#createFakeGroup(),
       checkpoints: this.#createFakeCheckpoints(),
       client,
-      createWriter: (source) => ({
-        checkpoints: uploader,
-        log: new LogUploader(client, source),
-        minCheckpointIndex: 0,
-        status: { layout: 1, waitsFor: null, mayForgetOld: false },
-        prepare: async () => false,
-      }),
+      createWriter: createWriters(site, client, ancestry, warn),
       memory: this.memory,
-      ancestry: {
-        current: () => ({
-          index: this.#stateAtIsolation?.commit ?? log.points.length,
-          time: 0,
-          leadMs: this.#leadMs,
-          epochs: [],
-          origin: null,
-        }),
-      },
+      ancestry,
       everyMs: ARCHIVE_EVERY_MS,
       platform,
     });
@@ -170,6 +160,7 @@ export class ModelNode {
 
   setLeading(leads: boolean): void {
     this.#isLeader = leads;
+    if (leads) this.#term = this.#cluster.log.points.at(-1)?.entry.term ?? 0;
     this.#process?.archiver.heard({ type: 'role' } as never);
   }
 
@@ -256,14 +247,9 @@ export class ModelNode {
       status: () => ({
         role: this.#isLeader ? 'leader' : 'follower',
         cluster: CLUSTER,
+        term: this.#term,
         leader: this.#stateAtIsolation === null ? (cluster.leader?.name ?? null) : null,
         applied: { index: this.#commitIndex },
-        machineVersion: { inForce: 1 },
-        // A node knows group time only while it leads or is connected to a leader.
-        clock:
-          this.#isLeader || this.#stateAtIsolation === null
-            ? { leadMs: this.#leadMs, aheadMs: 0 }
-            : { aheadMs: null },
       }),
       readBarrier: async () => {
         await this.#sleep(cluster.random.between(1, 50));
@@ -271,6 +257,26 @@ export class ModelNode {
       },
     };
     return group as never;
+  }
+
+  #createFakeAncestry(): AncestryPort {
+    const { log, random } = this.#cluster;
+    const propose = (append: () => void) => async (): Promise<void> => {
+      await this.#sleep(random.between(1, 50));
+      if (this.#cluster.leader !== this) throw new Error('there is no quorum');
+      append();
+    };
+    return {
+      current: () => {
+        const index = this.#commitIndex;
+        const { entry, epochs = [] } = log.at(index) ?? {};
+        return { index, time: entry?.stamp ?? 0, leadMs: this.#leadMs, epochs, origin: null };
+      },
+      blockers: () => [],
+      switchLayout: propose(() => log.switchLayout()),
+      appendEntry: propose(() => log.appendEmpty()),
+      noteRecorded: () => {},
+    };
   }
 
   #createFakeCheckpoints(): ArchiverDeps['checkpoints'] {
@@ -302,4 +308,44 @@ export class ModelNode {
     const { clock } = this.#cluster.site.sim.node(this.name);
     return new Promise((resolve) => clock.setTimer(ms, resolve));
   }
+}
+
+/** Returns the factory of one process's writers. They report each successful upload of a checkpoint to the site. */
+function createWriters(
+  site: Environment,
+  client: ArchiveClient,
+  ancestry: AncestryPort,
+  warn: (message: string) => void,
+): ArchiverDeps['createWriter'] {
+  const reportUploads = (uploader: ArchiveWriter['checkpoints']): void => {
+    const upload = uploader.upload.bind(uploader);
+    uploader.upload = async (given: Upload) => {
+      const checkpoint = await upload(given);
+      site.acknowledged(checkpoint);
+      return checkpoint;
+    };
+  };
+  if (site.layout === 2) {
+    let previous: ArchiveWriter | undefined;
+    return (source, term) => {
+      previous = new ArchiveWriter(client, source, ancestry, {
+        ...OPTIONS,
+        ...WRITER_OPTIONS,
+        warn,
+        term,
+        previous,
+      });
+      reportUploads(previous.checkpoints);
+      return previous;
+    };
+  }
+  const checkpoints = new ArchiveUploader(client, { ...OPTIONS, warn });
+  reportUploads(checkpoints);
+  return (source) => ({
+    checkpoints,
+    log: new LogUploader(client, source),
+    minCheckpointIndex: 0,
+    status: { layout: 1, waitsFor: null, mayForgetOld: false },
+    prepare: async () => false,
+  });
 }

@@ -8,13 +8,14 @@ import {
   textCodec,
   toClusterId,
   toGroupId,
+  toHex,
   toIndex,
   toPeerId,
   toTerm,
   writeSafeInteger,
 } from '@smalti/core';
 import { CheckpointCutter, encodeOutcome, itemSource } from '@smalti/core/checkpoint';
-import { encodeSkip, Framer, nameOfEntry } from '@smalti/core/internal';
+import { type Epoch, encodeSkip, Framer, nameOfEntry } from '@smalti/core/internal';
 import { nodeHasher as hasher } from '@smalti/platform-node';
 import type { SimRandom, Simulation } from '@smalti/simulator';
 
@@ -39,6 +40,8 @@ export interface LogPoint {
   readonly trueTime: number;
   /** The date of the commit by the cluster's calendar. */
   readonly calendarTime: number;
+  /** The epochs up to this entry, oldest first. There are none before the switch to layout 2. */
+  readonly epochs: readonly Epoch[];
   /** The markers of the checkpoints that are agreed after this entry; at most the newest two. */
   readonly agreed: readonly LogPoint[];
   /** The checkpoint at this entry, if it is a marker. */
@@ -119,6 +122,14 @@ export class ModelLog {
 
   beginTerm(): void {
     this.#term += 1;
+    this.#append(EntryKind.empty, NO_PAYLOAD, this.#nextEpoch());
+  }
+
+  switchLayout(): void {
+    if (!this.#isSwitched) this.#append(EntryKind.empty, NO_PAYLOAD, { epochs: [this.#createEpoch()] });
+  }
+
+  appendEmpty(): void {
     this.#append(EntryKind.empty);
   }
 
@@ -169,7 +180,7 @@ export class ModelLog {
     const payload = new Uint8Array(8);
     writeSafeInteger(new DataView(payload.buffer), 0, this.clockErrorMs - this.aheadMs);
     this.aheadMs = this.clockErrorMs;
-    this.#append(EntryKind.tick, payload);
+    this.#append(EntryKind.tick, payload, this.#nextEpoch());
   }
 
   #appendClockLead(): void {
@@ -178,7 +189,32 @@ export class ModelLog {
     writeSafeInteger(new DataView(payload.buffer), 16, this.leadMs);
     this.leadMs = this.aheadMs - this.clockErrorMs;
     writeSafeInteger(new DataView(payload.buffer), 8, this.leadMs);
-    this.#append(EntryKind.tick, payload);
+    this.#append(EntryKind.tick, payload, this.#nextEpoch());
+  }
+
+  get #isSwitched(): boolean {
+    return (this.points.at(-1)?.epochs.length ?? 0) > 0;
+  }
+
+  /** Returns the facts of an entry that begins a term, or logs a step of the clock. */
+  #nextEpoch(): Partial<LogPoint> {
+    return this.#isSwitched
+      ? { epochs: [...(this.points.at(-1) as LogPoint).epochs, this.#createEpoch()] }
+      : {};
+  }
+
+  #createEpoch(): Epoch {
+    const { entry, epochs, trueTime, calendarTime } = this.points.at(-1) as LogPoint;
+    return {
+      id: toHex(this.#random.bytes(8)),
+      parent: epochs.at(-1)?.id ?? null,
+      first: entry.index + 1,
+      time: this.groupTime,
+      leadMs: this.leadMs,
+      previousLeadMs: entry.stamp - calendarTime,
+      jumpMs: this.aheadMs - (entry.stamp - trueTime),
+      host: this.name,
+    };
   }
 
   #skipPoison(poison: Entry): void {
@@ -195,6 +231,7 @@ export class ModelLog {
       values: this.#values,
       trueTime: trueTimeOf(this.#sim),
       calendarTime: this.groupTime - this.leadMs,
+      epochs: this.points.at(-1)?.epochs ?? [],
       agreed: this.points.at(-1)?.agreed ?? [],
       ...facts,
     };

@@ -6,7 +6,7 @@ const ADOPTS_NEWER_CLAIMS = { 'ahead-claims': '[]' };
 
 const runUploadSeed = async (seed: number) => (await (await import('./run.ts')).runArchive(seed)).problems;
 const runRestoreSeed = async (seed: number) =>
-  (await (await import('./restore-run.ts')).runRestores(seed)).problems;
+  (await (await import('./restore-run.ts')).runRestores(seed, 1)).problems;
 
 /** Bugs in uploads, restores and retention that `runArchive` or `runRestores` must find. */
 export const BUGS: readonly Bug[] = [
@@ -209,6 +209,16 @@ export const BUGS: readonly Bug[] = [
       what: 'A record forgets a checkpoint whose manifest is still on its way',
       marks: { 'late-manifest': 'false' },
       symptom: /whose manifest arrives after the next leader/,
+    },
+    'stale-clock-hides-time': {
+      what: 'A restore to a time ends where a stale clock was corrected, and has the later writes',
+      marks: { 'is-correction': 'false', 'time-is-certain': 'true' },
+      symptom: /and not the correction that jumped over it/,
+    },
+    'fork-inside-segments': {
+      what: 'Two logs count as one history if the ends of their segments fit together',
+      marks: { 'first-entries': '[]', 'differing-segments': '[]' },
+      symptom: /if the logs diverge inside a segment/,
     },
     'step-in-gap-ignored': {
       what: 'A restore by time ignores that the clock was set back in a gap of the archived log',

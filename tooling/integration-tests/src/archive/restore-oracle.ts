@@ -12,14 +12,18 @@ import type { CheckpointRoot } from '@smalti/core/checkpoint';
 import { decodeSkip, nameOfEntry, sameEntry } from '@smalti/core/internal';
 import { nodeHasher as hasher } from '@smalti/platform-node';
 import { appendArchived } from '@smalti/raft';
+import { checkTime } from '@smalti/simulation/restore-times';
 import type { SimRandom, Simulation } from '@smalti/simulator';
 import type { MemoryArchive } from '@smalti/storage-memory';
+import type { Layout } from './model-cluster.ts';
 import { CLUSTER, DAY_MS, type LogPoint, type ModelLog, trueTimeOf } from './model-log.ts';
 
 const NEW_CLUSTER = toClusterId('d4'.repeat(16));
 const RETENTION_DAYS = 7;
 /** Each audit restores the ends of every range, and this many random indexes and times in it. */
 const SAMPLES_PER_RANGE = 2;
+/** In layout 2, it also asks for this many times of offered entries, and as many of all entries. */
+const SAMPLED_TIMES = 4;
 const { signal } = new AbortController();
 
 /** One history as `verify --list` shows it. */
@@ -41,6 +45,7 @@ export class RestoreOracle {
   readonly counts = { restores: 0, histories: 0, writers: 0, deletedSegments: 0, deletedManifests: 0 };
   /** The points that the last audit found on offer. */
   restorablePoints: ReadonlySet<LogPoint> = new Set();
+  readonly #layout: Layout;
   readonly #sim: Simulation;
   readonly #random: SimRandom;
   readonly #archive: MemoryArchive;
@@ -66,8 +71,11 @@ export class RestoreOracle {
   readonly #manifestWrittenAt = new Map<string, number>();
   /** The checkpoints that were downloaded since the last deletion in their generation. */
   readonly #verifiedRoots = new Map<string, CheckpointRoot>();
+  /** The lowest index of any manifest that was written. */
+  #firstIndex = Number.POSITIVE_INFINITY;
 
-  constructor(sim: Simulation, archive: MemoryArchive) {
+  constructor(sim: Simulation, archive: MemoryArchive, layout: Layout) {
+    this.#layout = layout;
     this.#sim = sim;
     this.#random = sim.random.fork('oracle');
     this.#archive = archive;
@@ -81,7 +89,7 @@ export class RestoreOracle {
 
   changed(writer: ModelLog, key: string): void {
     if (!this.#archive.objects.has(key)) {
-      const generation = key.split('/')[2] as string;
+      const generation = key.split('/').at(-3) as string;
       for (const id of this.#verifiedRoots.keys())
         if (id.startsWith(generation)) this.#verifiedRoots.delete(id);
     }
@@ -92,12 +100,15 @@ export class RestoreOracle {
       this.#divergesAt(writer, Number(recorded))
     )
       this.#recordedLogs.add(writer);
-    const [, last, index = last, root] = /segments-1\/\d+-(\d+)|manifests\/(\d+)-\d+-(\w+)/.exec(key) ?? [];
+    const [, last, index = last, root] =
+      /segments(?:-1)?\/\d+-(\d+)|manifests\/(\d+)-\d+-(\w+)/.exec(key) ?? [];
     if (index === undefined) return;
     if (this.#archive.objects.has(key)) {
       this.#logByObject.set(key, writer);
       if (this.#divergesAt(writer, Number(index))) this.counts.writers = this.#divergedLogs.add(writer).size;
-      if (root !== undefined) this.#manifestWrittenAt.set(root, trueTimeOf(this.#sim));
+      if (root === undefined) return;
+      this.#manifestWrittenAt.set(root, trueTimeOf(this.#sim));
+      this.#firstIndex = Math.min(this.#firstIndex, Number(index));
       return;
     }
     this.counts[root === undefined ? 'deletedSegments' : 'deletedManifests'] += 1;
@@ -105,13 +116,21 @@ export class RestoreOracle {
     if (root !== undefined && isAlone && this.#divergedLogs.has(writer))
       this.#soleDeleterByRoot.set(root, writer);
     const owner = this.#logByObject.get(key) ?? writer;
-    // A sweep deletes in any order, and what it leaves for a moment belongs to no history any more.
+    // A sweep deletes in any order. In layout 1, what it leaves for a moment belongs to no history any more.
     const sweptTo = this.#sweptTo.get(owner) ?? 0;
     if (root === undefined && owner === writer) this.#sweptTo.set(owner, Math.max(sweptTo, Number(index)));
     const isExpired =
-      root === undefined && Number(index) < sweptTo && !this.#isAroundDrop(owner, Number(index));
+      this.#layout === 1 &&
+      root === undefined &&
+      Number(index) < sweptTo &&
+      !this.#isAroundDrop(owner, Number(index));
     if (!isExpired && owner.at(Number(index)) !== writer.at(Number(index)))
       this.problems.add(`another history is deleted: ${writer.name} has deleted ${key}`);
+  }
+
+  /** Returns true if a log has archived a state that another log lacks. */
+  hasDiverged(log: ModelLog): boolean {
+    return this.#divergedLogs.has(log);
   }
 
   #divergesAt(log: ModelLog, index: number): boolean {
@@ -145,6 +164,7 @@ export class RestoreOracle {
       for (const { to } of offer.ranges) await this.#restoreAndCheck(offer, { index: to.index });
       for (const range of offer.ranges) await this.#checkRange(offer, range, isComplete);
       await checkGaps(offer);
+      if (this.#layout === 2) await this.#checkTimes(offer, isComplete);
       for (const point of pointsIn(offer.ranges, offer.logs[0] as ModelLog)) offered.add(point);
       for (const { root } of whole) kept.add(root);
       this.#recordGuarantees(offer);
@@ -171,12 +191,26 @@ export class RestoreOracle {
     for (const { entry, calendarTime } of isComplete ? points : [points[0] as LogPoint, ...samples]) {
       await this.#restoreAndCheck(offer, { index: entry.index });
       const time = calendarTime + this.#random.pick([-1, 0, 1_000]);
-      if (time >= from.time && time <= to.time) await this.#checkTime(offer, time);
+      if (this.#layout === 1 && time >= from.time && time <= to.time)
+        await this.#checkInferredTime(offer, time);
     }
   }
 
-  /** A time may be refused only if a wrong clock was involved. Where the clock was right, the time must select that point. */
-  async #checkTime(offer: ListedHistory, time: number): Promise<void> {
+  /** Asks for times of the whole true log, including its gaps and the part that retention has deleted. */
+  async #checkTimes({ history, whole, logs, ranges }: ListedHistory, isComplete: boolean): Promise<void> {
+    const [random, log] = [this.#random, logs[0] as ModelLog];
+    const dated = { history, whole, firstIndex: this.#firstIndex };
+    const offered = pointsIn(ranges, log);
+    const sample = (points: readonly LogPoint[]) => random.shuffle(points).slice(0, SAMPLED_TIMES);
+    for (const { calendarTime, trueTime } of isComplete ? log.points : [offered, log.points].flatMap(sample))
+      await checkTime(dated, logs, random.pick([calendarTime, trueTime]) + random.pick([-1, 0, 1_000]));
+  }
+
+  /**
+   * Layout 1 infers the steps of the clock from the entries that it has, so a gap can hide them. A time may be refused only if a wrong clock
+   * was involved. Where the clock was right, the time must select that point.
+   */
+  async #checkInferredTime(offer: ListedHistory, time: number): Promise<void> {
     const { points } = offer.logs[0] as ModelLog;
     const passes = points.filter(({ entry, calendarTime }, at) => {
       const next = points[at + 1];

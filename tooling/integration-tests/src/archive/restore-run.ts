@@ -4,7 +4,7 @@
  */
 import { Simulation } from '@smalti/simulator';
 import { MemoryArchive } from '@smalti/storage-memory';
-import { type Environment, ModelCluster, type ModelNode } from './model-cluster.ts';
+import { type Environment, type Layout, ModelCluster, type ModelNode } from './model-cluster.ts';
 import { CALENDAR_SPEEDUP, DAY_MS, type LogPoint, ModelLog, trueTimeOf } from './model-log.ts';
 import { RestoreOracle } from './restore-oracle.ts';
 
@@ -138,16 +138,17 @@ class ClusterWorkload {
   }
 }
 
-export async function runRestores(seed: number): Promise<RestoreRun> {
+export async function runRestores(seed: number, layout: Layout): Promise<RestoreRun> {
   // Archive listings and tree walks are long promise chains.
   const sim = new Simulation({ seed, microtaskTurns: 256 });
   const random = sim.random.fork('plan');
   const archive = new MemoryArchive({ clock: { wallNow: () => trueTimeOf(sim) } });
-  const oracle = new RestoreOracle(sim, archive);
+  const oracle = new RestoreOracle(sim, archive, layout);
   const timeline: string[] = [];
   const site: Environment = {
     sim,
     archive,
+    layout,
     note: (source, text) => timeline.push(`${(sim.now / 1_000).toFixed(3).padStart(8)} s  ${source} ${text}`),
     changed: (log, key) => oracle.changed(log, key),
     acknowledged: (checkpoint) => oracle.acknowledged(checkpoint),
@@ -181,6 +182,8 @@ export async function runRestores(seed: number): Promise<RestoreRun> {
     await sleepDays(2);
     const copy = await add('copy', original.cluster);
     await sleepDays(1);
+    // Retention cannot protect an original that is stopped or cut off before it has archived a state of its own.
+    while (layout === 2 && !oracle.hasDiverged(original.cluster.log)) await sleepDays(0.2);
     const isRollback = random.chance(0.3);
     if (isRollback) destroy(original);
     copy.start();

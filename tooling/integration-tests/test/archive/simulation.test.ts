@@ -4,6 +4,11 @@ import { runRestores } from '../../src/archive/restore-run.ts';
 import { runArchive } from '../../src/archive/run.ts';
 
 const SEEDS = seeds([1, 2, 3], 300);
+/** Most of these seeds have found a fault in the rules by which layout 1 infers histories and dates. */
+const LAYOUT_1_SEEDS = [
+  9, 30, 46, 78, 92, 102, 120, 122, 140, 168, 34245516, 34245552, 34245592, 141605184, 211516882, 281845740,
+  446017032, 446017045, 517146418, 699840776, 699840844, 822510459,
+];
 
 describe('concurrent uploads to an archive, with pauses, crashes and late requests', {
   timeout: 300_000,
@@ -19,15 +24,10 @@ describe('ten days of backups, with store faults, leader changes, wrong clocks a
   timeout: 300_000,
 }, () => {
   it.each([
-    ...seeds([30], 100),
-    ...(THOROUGH
-      ? [
-          9, 46, 78, 92, 102, 120, 122, 140, 168, 34245516, 34245552, 34245592, 141605184, 211516882,
-          281845740, 446017032, 446017045, 517146418, 699840776, 699840844, 822510459,
-        ]
-      : []),
-  ])('offer only true states, and keep what retention promises: seed %i', async (seed) => {
-    const { problems, counts, mayKeepAllCheckpoints } = await runRestores(seed);
+    ...seeds([30, ...(THOROUGH ? [446017045] : [])], 60).map((seed) => [2, seed] as const),
+    ...(THOROUGH ? seeds(LAYOUT_1_SEEDS, 40) : []).map((seed) => [1, seed] as const),
+  ])('offer only true states, and keep what retention promises: layout %i, seed %i', async (layout, seed) => {
+    const { problems, counts, mayKeepAllCheckpoints } = await runRestores(seed, layout);
     expect(problems).toEqual([]);
     expect(counts.restores).toBeGreaterThan(100);
     expect(counts.deletedSegments).toBeGreaterThan(0);
@@ -38,6 +38,6 @@ describe('ten days of backups, with store faults, leader changes, wrong clocks a
   });
 
   it.runIf(THOROUGH)('replay exactly', async () => {
-    expect(await runRestores(2)).toEqual(await runRestores(2));
+    expect(await runRestores(2, 2)).toEqual(await runRestores(2, 2));
   });
 });
