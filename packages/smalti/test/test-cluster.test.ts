@@ -175,3 +175,9 @@ it('reports mistakes, and a wait that never ends', async () => {
   expect(() => cluster.partition('n1' as never)).toThrow('a list of names');
   await expect(cluster.run(new Promise(() => {}), 1_000)).rejects.toMatchObject({ code: 'TIMEOUT' });
 });
+
+it("logs a leader's id in place of the machine's host name, so that a seed writes the same log everywhere", async () => {
+  await using cluster = await testCluster({ nodes: 1 });
+  const [election] = (await cluster.node('n1').group.log?.read(2, 1)) ?? [];
+  expect(new TextDecoder().decode(election?.frame)).toMatch(/n1$/);
+});

@@ -325,7 +325,12 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
       ...nodePlatform({ logger, meter: this.metrics.meter }),
       scheduler,
       heap,
-      ...(ports && { ...ports, watchdog: ports.watchdog, compressor: inlineCompressor(ports.scheduler) }),
+      ...(ports && {
+        ...ports,
+        host: settings.id,
+        watchdog: ports.watchdog,
+        compressor: inlineCompressor(ports.scheduler),
+      }),
     };
     const hasOpener = typeof settings.machine === 'object';
     // A wrong archive setting is refused before the directory is touched, if the machine is known by then.
