@@ -520,6 +520,9 @@ importers:
       '@smalti/keyspace':
         specifier: workspace:*
         version: link:../keyspace
+      '@smalti/machine':
+        specifier: workspace:*
+        version: link:../machine
       '@smalti/node':
         specifier: workspace:*
         version: link:../node

@@ -1,3 +1,6 @@
 /** What the node and the command line need beyond the public API. These names are not promised to other programs. */
+export { chunksOfDownload } from './download/checkpoint-download.ts';
+export { isBackup } from './file/backup-reader.ts';
+export { openBackup } from './file/verify-backup.ts';
 export { type ForgetPlan, planForget } from './layouts/forget.ts';
 export { ArchiveWriter, type ArchiveWriterOptions } from './layouts/writer.ts';

@@ -2,6 +2,7 @@
 
 export { runAdmin } from './admin/run-admin.ts';
 export { runBackup, runVerify } from './backup/run-backup.ts';
+export { runDump } from './backup/run-dump.ts';
 export { runRestore } from './backup/run-restore.ts';
 export { Latencies } from './bench/latencies.ts';
 export { runBench } from './bench/run-bench.ts';

@@ -2,6 +2,7 @@ import type { NodeDeps } from '@smalti/node';
 import { INCLUDES_TRANSPORT, isTransportPlugin } from '@smalti/node/internal';
 import { runAdmin } from './admin/run-admin.ts';
 import { runBackup, runVerify } from './backup/run-backup.ts';
+import { runDump } from './backup/run-dump.ts';
 import { runForget } from './backup/run-forget.ts';
 import { runRestore } from './backup/run-restore.ts';
 import { runBench } from './bench/run-bench.ts';
@@ -48,10 +49,13 @@ export async function runCommand(deps: NodeDeps): Promise<void> {
         (await import('./copy/run-copy.ts')).runCopy(settings, output, interruptSignal()),
       doctor: (settings) => runDoctor(withPlugins(settings), output),
       backup: (settings) => runBackup(settings, output),
+      dump: (settings) => runDump(settings, output),
       verify: (settings) => runVerify(settings, output),
       forget: (settings) => runForget(settings, output),
       restore: (settings, keys) =>
-        forNodeUser(settings, output, () => runRestore(withPlugins(settings), keys, output)),
+        forNodeUser(settings, output, () =>
+          runRestore(withPlugins(settings), keys, output, undefined, interruptSignal),
+        ),
       recover(settings, keys) {
         const recover = () => runRecover(withPlugins(settings), keys, output, terminalPrompt());
         const { into, keyFile, data: predecessor } = settings;

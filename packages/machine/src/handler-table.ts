@@ -47,7 +47,7 @@ export interface HandlerTable {
 export const HIDDEN_PREFIX = '@';
 
 /** Identifies the encoding of values, commands and snapshot items. It is part of the machine's signature. */
-const ENCODING_ID = 'defined/1';
+export const ENCODING_ID = 'defined/1';
 const MACHINE_OPTIONS = {
   argument: ['name', 'version', 'oldestVersion', 'state', 'commands', 'queries'],
   commands: ['run', 'schema', 'grows'],
@@ -61,7 +61,7 @@ const SERVICE_OPTIONS = {
 /** A timer cannot wait for more milliseconds. */
 const MAX_ACTION_OPTION = 2 ** 31 - 1;
 const MACHINE_NAME_PATTERN = /^[\x21-\x7e]{1,128}$/;
-const MEMBER_NAME_PATTERN = /^[\p{L}_$][\p{L}\p{N}_$.:-]{0,127}$/u;
+export const MEMBER_NAME_PATTERN = /^[\p{L}_$][\p{L}\p{N}_$.:-]{0,127}$/u;
 
 /** Checks a declaration, also for programs without type checking. @throws SmaltiError `BAD_OPTION`. */
 export function createHandlerTable(

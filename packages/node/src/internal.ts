@@ -31,6 +31,7 @@ export {
   isUnfinished,
   refuseUnfinished,
   refuseUsed,
+  type UnfinishedRestore,
 } from './data-directory/restore-target.ts';
 export { CopyFailed } from './data-directory/store-copy.ts';
 export { readStoreRecord } from './data-directory/store-record.ts';

@@ -18,4 +18,5 @@ export {
   STORE_PATHS,
   type StoreRecord,
 } from './plugins/store-record.ts';
-export { appendOrigin } from './recovery/append-origin.ts';
+export { appendOrigin, type LogAdditions } from './recovery/append-origin.ts';
+export { OfflineReplay } from './recovery/offline-replay.ts';

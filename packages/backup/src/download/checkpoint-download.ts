@@ -11,6 +11,7 @@ import {
 import { readManifestObject } from '../archive/objects.ts';
 import { PackSet } from '../archive/pack-set.ts';
 import { fillTarget, type Target } from '../checkpoint/fill-target.ts';
+import type { ChunkSource } from '../checkpoint/reachable-chunks.ts';
 import { UsablePacks } from './usable-packs.ts';
 
 /** The approximate total size of the chunks that are in memory at once. */
@@ -19,6 +20,13 @@ const MAX_READ_BYTES = 2 * 1024 * 1024;
 
 /** Called with the bytes read so far and the checkpoint's size. */
 type Progress = (done: number, all: number) => void;
+
+const chunkSources = new WeakMap<CheckpointDownload, ChunkSource>();
+
+/** Returns a reader that fetches the checkpoint's chunks in any order. It throws as the download's methods do. */
+export function chunksOfDownload(download: CheckpointDownload): ChunkSource {
+  return chunkSources.get(download) as ChunkSource;
+}
 
 /** Reads one checkpoint from an archive, once, and verifies every chunk against the checkpoint's root hash. */
 export class CheckpointDownload {
@@ -36,6 +44,12 @@ export class CheckpointDownload {
     this.#signal = signal;
     this.#packs = new PackSet(client);
     this.#plan = new ChunkPlan({ root: checkpoint.root, hasher: client.ports.hasher, whole: () => false });
+    chunkSources.set(this, {
+      get: async (names) => {
+        const batch = await this.#fetchChunks([...new Set(names)]);
+        return names.map((name) => batch.get(name) ?? null);
+      },
+    });
   }
 
   /**
@@ -124,26 +138,31 @@ export class CheckpointDownload {
   }
 
   async #readChunks(names: readonly ChunkName[]): Promise<ReadonlyMap<ChunkName, Uint8Array>> {
+    const batch = await this.#fetchChunks(names);
+    try {
+      for (const [name, bytes] of batch) this.#plan.add(name, bytes);
+    } catch (error) {
+      throw error instanceof DamagedChunk ? this.#damageError(error.message) : error;
+    }
+    this.parts += batch.size;
+    return batch;
+  }
+
+  async #fetchChunks(names: readonly ChunkName[]): Promise<ReadonlyMap<ChunkName, Uint8Array>> {
     const absent = names.find((name) => !this.#packs.has(name));
     if (absent !== undefined) throw this.#damageError(`chunk ${absent} is in none of its packs`);
     const batch = new Map<ChunkName, Uint8Array>();
     await forEachConcurrently(this.#packs.plan(names, MAX_READ_BYTES), async (read) => {
       const chunks = await read.run(this.#signal);
       for (const [i, name] of read.names.entries())
-        batch.set(name, this.#acceptChunk(name, chunks[i] ?? null));
+        batch.set(name, this.#requireIntact(name, chunks[i] ?? null));
     });
     return batch;
   }
 
-  #acceptChunk(name: ChunkName, bytes: Uint8Array | null): Uint8Array {
+  #requireIntact(name: ChunkName, bytes: Uint8Array | null): Uint8Array {
     if (bytes === null)
       throw this.#damageError(`chunk ${name} in pack ${this.#packs.packOf(name)?.id} is corrupt`);
-    try {
-      this.#plan.add(name, bytes);
-    } catch (error) {
-      throw error instanceof DamagedChunk ? this.#damageError(error.message) : error;
-    }
-    this.parts += 1;
     return bytes;
   }
 

@@ -103,6 +103,11 @@ export class BackupReader {
   }
 }
 
+/** Returns true if the source begins like a backup of any version. */
+export async function isBackup(source: ByteSource): Promise<boolean> {
+  return parseVersion(await source.read(0, MAGIC_LENGTH)) !== null;
+}
+
 /** Returns the payload of the record at `offset`, or null at the trailer. */
 async function readRecord(
   buffer: ReadAhead,

@@ -1,5 +1,6 @@
 import { type ChunkName, type Hasher, type Manifest, type SmaltiError, sameCursor } from '@smalti/core';
 import { type CheckpointRoot, DamagedChunk, nameOfChunk, verifyCheckpoint } from '@smalti/core/checkpoint';
+import type { ChunkSource } from '../checkpoint/reachable-chunks.ts';
 import { BackupReader } from './backup-reader.ts';
 import type { ByteSource, ReadOptions } from './byte-source.ts';
 import { ChunkOffsets } from './chunk-offsets.ts';
@@ -41,6 +42,15 @@ const PROGRESS_EVERY_CHUNKS = 256;
  * ```
  */
 export async function verifyBackup(source: ByteSource, options: ReadOptions): Promise<VerifiedBackup> {
+  const { chunks: _, ...verified } = await openBackup(source, options);
+  return verified;
+}
+
+/** Verifies a backup like {@link verifyBackup}, and also returns a reader of its chunks, which stay in the source. */
+export async function openBackup(
+  source: ByteSource,
+  options: ReadOptions,
+): Promise<VerifiedBackup & { readonly chunks: ChunkSource }> {
   const { hasher, progress = () => {} } = options;
   const all = 2 * source.length;
   const reader = await BackupReader.open(source, hasher);
@@ -61,7 +71,7 @@ export async function verifyBackup(source: ByteSource, options: ReadOptions): Pr
     throw damagedBackup(source, 0, `${offsets.size - offsets.marked} chunks do not belong to its checkpoint`);
   }
   progress(all, all);
-  return { manifest, root, parts: offsets.size, bytes: source.length };
+  return { manifest, root, parts: offsets.size, bytes: source.length, chunks };
 }
 
 async function verifyChunkTree(
@@ -109,7 +119,7 @@ function checkManifest(source: ByteSource, manifest: Manifest, root: CheckpointR
 }
 
 /** Looks up a backup's chunks by name. */
-class ChunkLookup {
+class ChunkLookup implements ChunkSource {
   readonly #source: ByteSource;
   readonly #offsets: ChunkOffsets;
   readonly #hasher: Hasher;
@@ -120,6 +130,12 @@ class ChunkLookup {
     this.#offsets = offsets;
     this.#hasher = hasher;
     this.#buffer = new ReadAhead(source, READ_AHEAD_BYTES);
+  }
+
+  async get(names: readonly ChunkName[]): Promise<(Uint8Array | null)[]> {
+    const found: (Uint8Array | null)[] = [];
+    for (const name of names) found.push(await this.take(name));
+    return found;
   }
 
   /** Returns a chunk's bytes and marks the chunk as reachable. Returns null if the backup lacks the chunk. */

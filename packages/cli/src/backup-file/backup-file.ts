@@ -134,7 +134,7 @@ export function toWriteError(place: string, error: unknown): SmaltiError {
   const { code } = error as NodeJS.ErrnoException;
   const isFull = code === 'ENOSPC' || code === 'EDQUOT';
   let advice = isFull ? 'free some space, or choose another path' : 'choose a writable path';
-  if (code === 'EPIPE') advice = 'the reader closed the pipe before the end of the backup';
+  if (code === 'EPIPE') advice = 'the reader closed the pipe before the end of the data';
   const message = `${place}: cannot be written (${code}); ${advice}`;
   return new SmaltiError(isFull ? 'STORAGE_FULL' : 'STORAGE_ACCESS', message, { cause: error });
 }

@@ -22,6 +22,8 @@ export interface Destination {
   readonly staged: BackupFile;
   /** True if the backup goes to standard output, which must then carry nothing else. */
   readonly isStdout: boolean;
+  /** Writes bytes that need no verification. A stream receives them at once, and a file with `deliver`. */
+  write(bytes: Uint8Array): Promise<void>;
   /** Delivers the staged backup. @throws SmaltiError `STORAGE_FULL`, `STORAGE_ACCESS`. */
   deliver(progress: (done: number, all: number) => void): Promise<void>;
   /** Removes what was staged. */
@@ -73,6 +75,7 @@ async function fileDestination(name: string, force: boolean): Promise<Destinatio
   return {
     staged,
     isStdout: false,
+    write: (bytes) => staged.append(bytes),
     async deliver() {
       await staged.sync();
       await staged.close();
@@ -100,13 +103,16 @@ async function streamDestination(
     await stream.close();
     throw error;
   });
+  const write = (bytes: Uint8Array): Promise<void> =>
+    stream.write(bytes).catch((error: unknown) => Promise.reject(toWriteError(name, error)));
   return {
     staged,
     isStdout,
+    write,
     async deliver(progress) {
       let done = 0;
       for await (const bytes of staged.pieces()) {
-        await stream.write(bytes).catch((error: unknown) => Promise.reject(toWriteError(name, error)));
+        await write(bytes);
         done += bytes.length;
         progress(done, staged.length);
       }

@@ -94,10 +94,16 @@ interface DownloadResult {
   readonly failure: Failure | null;
   /** True if an older checkpoint was downloaded instead. */
   readonly stale: boolean;
+  /** The node that has sent the backup, if one has. */
+  readonly address: string;
 }
 
 /** Asks every node for a current backup before it accepts an older one: the first node may merely be partitioned from the others. */
-async function download(settings: BackupSettings, into: BackupFile, output: Output): Promise<DownloadResult> {
+export async function download(
+  settings: BackupSettings,
+  into: BackupFile,
+  output: Output,
+): Promise<DownloadResult> {
   const { http, fresh, token, password = null, tls = null, timeoutMs, json } = settings;
   const credentials = { token, password, tls };
   const quorumTimeoutMs = fresh ? timeoutMs : Math.min(timeoutMs, QUORUM_WAIT_MS);
@@ -112,7 +118,7 @@ async function download(settings: BackupSettings, into: BackupFile, output: Outp
   for (const address of http) {
     if (failure !== null && !json) output.error(`${failure.code} ${failure.message}; trying ${address}\n`);
     failure = await fetchFrom(address, { quorumTimeoutMs });
-    if (failure === null || USAGE_FAILURES.has(failure.code)) return { failure, stale: false };
+    if (failure === null || USAGE_FAILURES.has(failure.code)) return { failure, stale: false, address };
     if (!TRANSFER_FAILURES.has(failure.code)) refusals.set(address, failure);
   }
   const candidates = await Promise.all(
@@ -122,9 +128,9 @@ async function download(settings: BackupSettings, into: BackupFile, output: Outp
     }),
   );
   for (const { address, refusal } of candidates.toSorted((a, b) => b.index - a.index)) {
-    if ((await fetchFrom(address, null)) === null) return { failure: refusal, stale: true };
+    if ((await fetchFrom(address, null)) === null) return { failure: refusal, stale: true, address };
   }
-  return { failure, stale: false };
+  return { failure, stale: false, address: '' };
 }
 
 function verify(source: BackupFile, json: boolean, output: Output): Promise<VerifiedBackup> {

@@ -1,7 +1,9 @@
 import { type RestorePoint, restoreBackup, type Target } from '@smalti/backup';
+import { isBackup } from '@smalti/backup/internal';
 import { type Entry, EntryKind, payloadOf, SmaltiError, toNetworkId } from '@smalti/core';
 import type { CheckpointRoot } from '@smalti/core/checkpoint';
 import { decodeMachineVersion, versionsOf } from '@smalti/core/internal';
+import type { TaskSummary } from '@smalti/machine/offline';
 import {
   auditCreation,
   beginRestore,
@@ -11,8 +13,8 @@ import {
   type GroupKeys,
   machineMismatch,
   PORTLESS_KEY,
-  type Release,
   refuseUsed,
+  type UnfinishedRestore,
   UsageError,
 } from '@smalti/node/internal';
 import { nodeHasher } from '@smalti/platform-node';
@@ -21,10 +23,13 @@ import { BackupFile, type Stdin } from '../backup-file/backup-file.ts';
 import { awaitStore } from '../data-directory/await-store.ts';
 import { NewNode } from '../data-directory/new-node.ts';
 import { type CreatedNode, startInstructions } from '../data-directory/start-instructions.ts';
+import { rootOfDump, storeRows } from '../dump/dump-checkpoint.ts';
+import { DumpReader } from '../dump/dump-reader.ts';
 import type { RestoreSettings } from '../settings/backup-settings.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
-import { withProgress } from '../terminal/progress.ts';
+import { type ProgressCallback, withProgress } from '../terminal/progress.ts';
 import { ArchiveSource, signal } from './archive-source.ts';
+import { checkHoldFlag, inspectTasks, showTasks } from './restored-tasks.ts';
 
 /** A smaller lead of the old cluster's time is gone before the new cluster has started. */
 const CLOCK_TOLERANCE_MS = 1_000;
@@ -35,13 +40,30 @@ interface RestoredNode extends Target {
   /** The root of the checkpoint in the backup, which belongs to the old cluster. */
   readonly old: CheckpointRoot;
   readonly checkpoint: Founding;
-  /** The state in an archive; null for a backup file. */
+  /** The state in an archive; null for a file. */
   readonly point: RestorePoint | null;
+  /** The calendar's lead in the header of a dump. */
+  readonly leadMs?: number | null;
+}
+
+interface RestoreResult extends RestoredNode {
+  readonly tasks: TaskSummary | null;
+}
+
+/** The three kinds of source share these steps. */
+interface RestoreJob {
+  readonly settings: RestoreSettings;
+  warn(message: string): void;
+  /** Refuses a state that does not fit the configured machine or key. */
+  check(old: CheckpointRoot): Promise<void>;
+  /** Locks the data directory, and opens its stores. `runRestore` closes them. */
+  createNode(): Promise<NewNode>;
 }
 
 /**
- * Restores a backup as the first node of a new cluster. A backup file is verified before anything is written. An archive is verified while
+ * Restores a backup or a dump as the first node of a new cluster. A backup file is verified before anything is written. An archive is verified while
  * it is read. No node can start in the directory until the restore is complete. Returns the exit code.
+ * @param watchInterrupts is called before a dump is stored. An interrupt, like any failure of a dump, removes what the command has created.
  * @throws SmaltiError `STORAGE_LOCKED` if the directory is in use; `STORAGE_FOREIGN` if it is not empty, or the backup belongs to another
  * state machine; `STORAGE_CORRUPT` if the backup is corrupt; `STORAGE_*`.
  */
@@ -50,75 +72,147 @@ export async function runRestore(
   { keys, doubt }: GroupKeys,
   output: Output,
   stdin?: Stdin,
+  watchInterrupts?: () => AbortSignal,
 ): Promise<number> {
   const { file, data, json } = settings;
+  await checkHoldFlag(settings);
   await refuseUsed(data);
   if (doubt !== null) output.error(`${settings.keyFile}: ${doubt}\n`);
   const warn = (message: string): void => output.error(`warning: ${message}\n`);
   const source = (await ArchiveSource.open(settings, warn)) ?? (await BackupFile.openInput(file, stdin));
   const name = source instanceof ArchiveSource ? source.location : file;
+  const named = { ...settings, file: name };
   const begun: NewNode[] = [];
-  const held: Release[] = [];
-  const begin = async (old: CheckpointRoot, point: RestorePoint | null = null): Promise<RestoredNode> => {
-    await checkMachine({ ...settings, file: name }, old.machine);
-    checkKey(settings, old, warn);
-    const { log, release } = await beginRestore(data);
-    held.push(release);
-    const node = await NewNode.make(log, settings, keys);
-    begun.push(node);
-    // Entries need their checkpoint's term and client sessions.
-    const found = hasEntriesToReplay(point) ? continueFromCheckpoint : bootstrapFromCheckpoint;
-    return { node, old, point, store: node.store, checkpoint: found(old, node.founder, nodeHasher) };
+  const held: UnfinishedRestore[] = [];
+  const job: RestoreJob = {
+    settings: named,
+    warn,
+    async check(old) {
+      await checkMachine(named, old.machine);
+      checkKey(settings, old, warn);
+    },
+    async createNode() {
+      const directory = await beginRestore(data);
+      held.push(directory);
+      const node = await NewNode.make(directory.log, settings, keys);
+      begun.push(node);
+      return node;
+    },
   };
-  let restored: RestoredNode;
+  let restored: RestoreResult;
+  let isUnfinishedDump = false;
   try {
     try {
-      restored = await withProgress('restoring', json ? null : output, (progress) =>
-        source instanceof ArchiveSource
-          ? source.read(async ({ download, point, history, lastGroupTime }) => {
-              if (lastGroupTime > Date.now() + CLOCK_TOLERANCE_MS)
-                output.error(fencingTokenWarning(lastGroupTime));
-              const target = await begin(download.root, point);
-              const all = download.bytes + point.logBytes;
-              await download.restore(target, (done) => progress(done, all));
-              await writeLog({ ...settings, file: name }, target, history, (done) =>
-                progress(download.bytes + done, all),
-              );
-              return target;
-            })
-          : restoreBackup(source, { hasher: nodeHasher, progress, begin }),
-      );
-      if (source instanceof BackupFile) await writeLog(settings, restored, null, () => {});
+      restored = await withProgress('restoring', json ? null : output, async (progress) => {
+        if (source instanceof ArchiveSource) return await restoreArchive(job, source, progress);
+        if (await isBackup(source)) return await restoreFile(job, source, progress);
+        isUnfinishedDump = true;
+        return await restoreDump(job, source, progress, watchInterrupts);
+      });
     } finally {
       if (source instanceof BackupFile) await source.close();
       for (const each of begun) await each.close();
     }
     await finishRestore(data);
+    isUnfinishedDump = false;
     const { cluster } = restored.node.founder;
     await auditCreation(data, settings.id, {
       order: 'restore',
       detail: `restore ${name} as cluster ${cluster}`,
     });
   } finally {
-    for (const release of held) await release();
+    for (const { release, discard } of held)
+      await (isUnfinishedDump
+        ? discard().catch((error) => warn(`cannot empty ${data}: ${error}`))
+        : release());
   }
   const fromArchive = source instanceof ArchiveSource ? file : undefined;
-  printResult({ ...settings, file: name, fromArchive }, restored, output);
+  printResult({ ...named, fromArchive }, restored, output);
   if (source instanceof ArchiveSource && !json) output.error(lossWarning(restored));
   return ExitCode.done;
+}
+
+function restoreArchive(
+  job: RestoreJob,
+  archive: ArchiveSource,
+  progress: ProgressCallback,
+): Promise<RestoreResult> {
+  return archive.read(async ({ download, point, history, lastGroupTime }) => {
+    if (lastGroupTime > Date.now() + CLOCK_TOLERANCE_MS) job.warn(fencingTokenWarning(lastGroupTime));
+    const target = await beginCopy(job, download.root, point);
+    const all = download.bytes + point.logBytes;
+    await download.restore(target, (done) => progress(done, all));
+    return await writeLog(job, target, history, (done) => progress(download.bytes + done, all));
+  });
+}
+
+async function restoreFile(
+  job: RestoreJob,
+  backup: BackupFile,
+  progress: ProgressCallback,
+): Promise<RestoreResult> {
+  const begin = (old: CheckpointRoot) => beginCopy(job, old, null);
+  return await writeLog(job, await restoreBackup(backup, { hasher: nodeHasher, progress, begin }));
+}
+
+async function restoreDump(
+  job: RestoreJob,
+  file: BackupFile,
+  progress: ProgressCallback,
+  watchInterrupts?: () => AbortSignal,
+): Promise<RestoreResult> {
+  const reader = new DumpReader(file, progress);
+  try {
+    const header = await reader.readHeader();
+    const old = rootOfDump(header);
+    await job.check(old);
+    await reader.readRows();
+    // Until here, a signal can simply end the process, because the only files are unlinked ones.
+    const interrupt = watchInterrupts?.();
+    const node = await job.createNode();
+    const checkpoint = await storeRows(node, old, reader.sortedRows(), () => {
+      if (interrupt?.aborted)
+        throw new SmaltiError('ABORTED', 'the restore was interrupted: run the command again');
+    });
+    return await writeLog(job, {
+      node,
+      old,
+      point: null,
+      store: node.store,
+      checkpoint,
+      leadMs: header.leadMs,
+    });
+  } finally {
+    await reader.close();
+  }
+}
+
+/** Creates the node that receives the chunks of the old cluster's checkpoint. */
+async function beginCopy(
+  job: RestoreJob,
+  old: CheckpointRoot,
+  point: RestorePoint | null,
+): Promise<RestoredNode> {
+  await job.check(old);
+  const node = await job.createNode();
+  // Entries need their checkpoint's term and client sessions.
+  const found = hasEntriesToReplay(point) ? continueFromCheckpoint : bootstrapFromCheckpoint;
+  return { node, old, point, store: node.store, checkpoint: found(old, node.founder, nodeHasher) };
 }
 
 function hasEntriesToReplay(point: RestorePoint | null): point is RestorePoint {
   return point !== null && point.index > point.checkpoint.index;
 }
 
-/** Starts the log where the committed checkpoint ends, and copies the archived entries into it. */
-function writeLog(
-  settings: RestoreSettings,
-  { node, old, checkpoint, point }: RestoredNode,
-  history: string | null,
-  progress: (bytes: number) => void,
-): Promise<void> {
+/** Starts the log where the committed checkpoint ends, copies the archived entries into it, and adds the hold on tasks. */
+async function writeLog(
+  { settings, warn }: RestoreJob,
+  target: RestoredNode,
+  history: string | null = null,
+  progress?: (bytes: number) => void,
+): Promise<RestoreResult> {
+  const { node, old, checkpoint, point, leadMs = null } = target;
+  let tasks: TaskSummary | null = null;
   async function* checked(batches: AsyncIterable<readonly Entry[]>): AsyncGenerator<readonly Entry[], void> {
     for await (const batch of batches) {
       for (const entry of batch.filter(({ kind }) => kind === EntryKind.version))
@@ -127,23 +221,28 @@ function writeLog(
     }
   }
   const origin = { cluster: old.cluster, index: point?.index ?? old.anchor.index, history };
-  return node.writeLog(origin, old.time, async (log) => {
+  await node.writeLog(origin, old.time, async (log) => {
     await awaitStore((done) =>
       log.resetTo(checkpoint.manifest.anchor, checkpoint.hardState, checkpoint.birth, done),
     );
-    if (!hasEntriesToReplay(point)) return;
-    const entries = {
-      checkpoint: old,
-      skips: await point.skips(signal),
-      batches: checked(point.entries(signal, progress)),
-    };
-    await appendArchived(log, node.founder.cluster, entries, nodeHasher);
+    if (hasEntriesToReplay(point)) {
+      const entries = {
+        checkpoint: old,
+        skips: await point.skips(signal),
+        batches: checked(point.entries(signal, progress)),
+      };
+      await appendArchived(log, node.founder.cluster, entries, nodeHasher);
+    }
+    const { summary, hold } = await inspectTasks(settings, target, log, warn);
+    tasks = summary;
+    return { leadMs, command: hold };
   });
+  return { ...target, tasks };
 }
 
 /** Rejects a backup that this state machine cannot read. Otherwise the problem would surface only when the node starts. */
-async function checkMachine(
-  settings: RestoreSettings,
+export async function checkMachine(
+  settings: Pick<RestoreSettings, 'file' | 'machine'>,
   { signature, version }: CheckpointRoot['machine'],
 ): Promise<void> {
   const { file } = settings;
@@ -185,20 +284,20 @@ function lossWarning({ old, point }: RestoredNode): string {
 
 function fencingTokenWarning(groupTime: number): string {
   return (
-    `warning: the old cluster's time had reached ${new Date(groupTime).toISOString()}, which is ahead of this machine's clock. The new ` +
-    "cluster's fencing tokens can be lower than the old ones: reset the highest token that your resources remember\n"
+    `the old cluster's time had reached ${new Date(groupTime).toISOString()}, which is ahead of this machine's clock. The new ` +
+    "cluster's fencing tokens can be lower than the old ones: reset the highest token that your resources remember"
   );
 }
 
 function printResult(
   settings: RestoreSettings & Pick<CreatedNode, 'fromArchive'>,
-  { node, old, point }: RestoredNode,
+  { node, old, point, tasks }: RestoreResult,
   output: Output,
 ): void {
   const { file, data, id, network, json } = settings;
   const { cluster, group, member } = node.founder;
   const { index, time } = point ?? { index: old.anchor.index, time: old.time };
-  const facts = { file, data, network, cluster, group, index, time, ...member };
+  const facts = { file, data, network, cluster, group, index, time, ...member, ...(tasks && { tasks }) };
   if (json) output.out(`${JSON.stringify(facts, null, 2)}\n`);
   else {
     const made = `${data}: created ${id} of the new cluster ${cluster}, with the state at index ${index}\n`;
@@ -206,6 +305,6 @@ function printResult(
       settings.listen === ''
         ? 'the node has no peer port: start the program as usual, with this directory as its option data\n'
         : startInstructions({ ...settings, cluster });
-    output.out(made + next);
+    output.out(made + next + (tasks === null ? '' : showTasks(tasks)));
   }
 }

@@ -22,7 +22,7 @@ import {
 } from '@smalti/node/internal';
 import { nodeHasher, nodePlatform } from '@smalti/platform-node';
 import type { Founder } from '@smalti/raft';
-import { appendOrigin } from '@smalti/raft/internal';
+import { appendOrigin, type LogAdditions } from '@smalti/raft/internal';
 import type { NodeConfig } from '../settings/config-module.ts';
 import { awaitStore } from './await-store.ts';
 
@@ -94,17 +94,17 @@ export class NewNode {
   }
 
   /**
-   * Opens the empty log, lets `work` initialize it, appends the cluster's origin, and closes the log.
+   * Opens the empty log, lets `work` initialize it, appends the cluster's origin and the additions that `work` returns, and closes the log.
    * @param baseTime the group time of the state, if `work` writes no entry.
    */
   async writeLog(
     origin: ClusterOrigin,
     baseTime: number,
-    work: (log: GroupLog) => Promise<void>,
+    work: (log: GroupLog) => Promise<LogAdditions> | Promise<void>,
   ): Promise<void> {
     const log = await awaitStore<GroupLog>((done) => this.#log.openGroup(this.founder.group, done));
-    await work(log);
-    await appendOrigin(log, this.founder.cluster, origin, baseTime, nodeHasher);
+    const additions = (await work(log)) ?? {};
+    await appendOrigin(log, this.founder.cluster, origin, baseTime, nodeHasher, additions);
     await awaitStore((done) => log.close(done));
   }
 

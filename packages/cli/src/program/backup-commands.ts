@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { repeatable } from './cluster-commands.ts';
 
 /** The commands for backup and recovery. */
-export type BackupCommand = 'backup' | 'verify' | 'restore' | 'recover' | 'forget';
+export type BackupCommand = 'backup' | 'dump' | 'verify' | 'restore' | 'recover' | 'forget';
 type RunBackupCommand = (name: BackupCommand, file: string, flags: Flags) => Promise<void>;
 
 /** The flag with which an offline command reads the configuration of a node. */
@@ -20,21 +20,21 @@ export function addBackupCommands(program: Command, run: RunBackupCommand): void
     return command.action((file: string) => run(name, file, command.opts()));
   };
 
-  define('backup', 'Back up everything that a running cluster has acknowledged, to a file or to - (stdout).')
-    .option(
-      '--http <list>',
-      'the HTTP addresses of nodes, e.g. 127.0.0.1:8001,127.0.0.1:8002; the first that can serve a backup is used (default: 127.0.0.1:8001)',
-      repeatable(),
-    )
-    .option('--fresh', 'fail if no new checkpoint can be taken, instead of using an older one with a warning')
-    .option(...CONFIG_FLAG)
-    .option('--force', 'overwrite an existing file')
-    .option('--timeout <ms>', 'fail if the checkpoint makes no progress for this long (default: 60000)')
-    .option('--token-file <file>', 'file with the admin token (default: SMALTI_TOKEN)')
-    .option('--token <token>', 'the admin token itself; other users on this machine can see it')
-    .option('--password-file <file>', 'file with the client password; not needed with the admin token')
-    .option('--tls', "connect with TLS, trusting the system's certificate authorities")
-    .option('--tls-ca-file <file>', 'connect with TLS, trusting the certificate authority in this file');
+  addDownloadFlags(
+    define(
+      'backup',
+      'Back up everything that a running cluster has acknowledged, to a file or to - (stdout).',
+    ),
+  ).option('--fresh', 'fail if no new checkpoint can be taken, instead of using an older one with a warning');
+  const dump = define(
+    'dump',
+    'Write the rows of a service as JSON lines, to a file or to - (stdout). smalti restore loads them.',
+  );
+  dump.option(
+    '--from [source]',
+    'read a backup file, - (stdin) or an archive instead of a running cluster; without a value, the archive of --config',
+  );
+  addSelectorFlags(addDownloadFlags(dump));
   const verify = define(
     'verify',
     'Verify a backup offline: a file, - (stdin), or an archive in a directory or at s3://.',
@@ -46,13 +46,14 @@ export function addBackupCommands(program: Command, run: RunBackupCommand): void
   );
   const restore = define(
     'restore',
-    'Create the first node of a new cluster from a backup file, - (stdin), or an archive in a directory or at s3://.',
+    'Create the first node of a new cluster from a backup file, a dump, - (stdin), or an archive in a directory or at s3://.',
     '[file]',
   );
   restore.option(
     '--id <name>',
     'the name of the new node, e.g. n1; a program without a peer port needs no --id, --listen or --key-file',
   );
+  restore.option('--hold-tasks', 'run no scheduled task of the restored service until smalti release-tasks');
   addSelectorFlags(addNewNodeFlags(restore));
   const recover = define(
     'recover',
@@ -77,6 +78,24 @@ export function addBackupCommands(program: Command, run: RunBackupCommand): void
     .option('--history <name>', 'the history to delete; objects that another history needs are kept')
     .option('--old-layout', 'delete the backups from before the switch to layout 2, instead of a history')
     .option('--yes', 'delete the objects, unless a node still writes that history');
+}
+
+/** Adds the flags of a command that writes a file from a running cluster's checkpoint. */
+function addDownloadFlags(command: Command): Command {
+  return command
+    .option(
+      '--http <list>',
+      'the HTTP addresses of nodes, e.g. 127.0.0.1:8001,127.0.0.1:8002; the first that can serve a backup is used (default: 127.0.0.1:8001)',
+      repeatable(),
+    )
+    .option(...CONFIG_FLAG)
+    .option('--force', 'overwrite an existing file')
+    .option('--timeout <ms>', 'fail if the checkpoint makes no progress for this long (default: 60000)')
+    .option('--token-file <file>', 'file with the admin token (default: SMALTI_TOKEN)')
+    .option('--token <token>', 'the admin token itself; other users on this machine can see it')
+    .option('--password-file <file>', 'file with the client password; not needed with the admin token')
+    .option('--tls', "connect with TLS, trusting the system's certificate authorities")
+    .option('--tls-ca-file <file>', 'connect with TLS, trusting the certificate authority in this file');
 }
 
 /** Adds the flags that select a state in an archive. */

@@ -12,6 +12,8 @@ import { type AdminSettings, adminSettings } from '../settings/admin-settings.ts
 import {
   type BackupSettings,
   backupSettings,
+  type DumpSettings,
+  dumpSettings,
   type ForgetSettings,
   forgetSettings,
   type RecoverSettings,
@@ -41,6 +43,7 @@ export interface Actions {
   copy(settings: CopySettings): Promise<number>;
   doctor(settings: DoctorSettings): Promise<number>;
   backup(settings: BackupSettings): Promise<number>;
+  dump(settings: DumpSettings): Promise<number>;
   verify(settings: VerifySettings): Promise<number>;
   restore(settings: RestoreSettings, keys: GroupKeys): Promise<number>;
   recover(settings: RecoverSettings, keys: GroupKeys): Promise<number>;
@@ -100,6 +103,10 @@ async function runBackupCommand(
   actions: Actions,
 ): Promise<number> {
   if (name === 'backup') return actions.backup(backupSettings(file, await withNodeConfig(given, ['http'])));
+  if (name === 'dump') {
+    const sourceKey = given.from === undefined ? 'http' : 'archive';
+    return actions.dump(dumpSettings(file, await withNodeConfig(given, [sourceKey])));
+  }
   if (name === 'verify')
     return actions.verify(verifySettings(file, await withNodeConfig(given, ['archive'])));
   if (name === 'forget')

@@ -76,6 +76,12 @@ export interface VerifySettings extends BackupSource {
   readonly json: boolean;
 }
 
+/** The validated settings of `smalti dump`. */
+export interface DumpSettings extends NodeConfig, Pick<BackupSettings, 'file' | 'force' | 'json'> {
+  /** The source is a running cluster, or else a backup file or an archive. */
+  readonly from: BackupSettings | BackupSource;
+}
+
 /** The validated settings of `smalti forget`. */
 export interface ForgetSettings extends Pick<BackupSource, 'file' | 'archive'> {
   readonly cluster: string;
@@ -97,6 +103,8 @@ export interface RestoreSettings extends NodeConfig, BackupSource {
   readonly network: string;
   /** Empty for a program without a key. */
   readonly keyFile: string;
+  /** True if the restored service must run no task until an operator releases the hold. */
+  readonly holdTasks?: boolean;
   readonly usual?: ConfiguredSettings;
   readonly json: boolean;
 }
@@ -147,6 +155,35 @@ export function backupSettings(file: string, flags: Flags): BackupSettings {
 }
 
 /** @throws UsageError. */
+export function dumpSettings(file: string, flags: Flags): DumpSettings {
+  const common = {
+    file: checked('FILE', file, checks.path),
+    ...pickNodeConfig(flags),
+    force: readFlag(flags, 'force', checks.flag, false),
+    json: readFlag(flags, 'json', checks.flag, false),
+  };
+  if (flags.from === undefined) {
+    const selector = ['cluster', 'to', 'history', 'at', 'generation', 'root'].find(
+      (name) => flags[name] !== undefined,
+    );
+    if (selector !== undefined)
+      throw new UsageError(
+        `--${selector}`,
+        undefined,
+        'selects a state in an archive; give that archive with --from',
+      );
+    return { ...common, from: { ...backupSettings(file, flags), fresh: true } };
+  }
+  if (flags.http !== undefined)
+    throw new UsageError('--http', undefined, 'cannot be combined with --from; give one source');
+  const given = flags.from === true ? undefined : String(flags.from);
+  return {
+    ...common,
+    from: { ...backupSource(given, flags, '--from'), ...configuredCluster(given, flags, false) },
+  };
+}
+
+/** @throws UsageError. */
 export function verifySettings(file: string | undefined, flags: Flags): VerifySettings {
   return {
     ...backupSource(file, flags),
@@ -162,6 +199,7 @@ export function restoreSettings(file: string | undefined, flags: Flags): Restore
     ...configuredCluster(file, flags, false),
     data: required(flags, 'data', checks.path, 'set the data directory of the new node'),
     ...parseIdentity(flags),
+    ...(readFlag(flags, 'hold-tasks', checks.flag, false) && { holdTasks: true }),
     ...pickConfiguredSettings(flags),
     ...pickNodeConfig(flags),
     network: readFlag(flags, 'network', checks.networkId, 'smalti'),
@@ -208,12 +246,12 @@ export function forgetSettings(location: string | undefined, flags: Flags): Forg
 function backupSource(
   given: string | undefined,
   flags: Flags,
-  argument: 'FILE' | 'LOCATION' = 'FILE',
+  argument: 'FILE' | 'LOCATION' | '--from' = 'FILE',
 ): BackupSource {
   const archive = given === undefined ? pickNodeConfig(flags).plugins?.archive : undefined;
   const location = given ?? flags.archive;
   if (location === undefined && archive === undefined) {
-    const kinds = argument === 'FILE' ? 'a backup file, an archive' : 'a directory, an s3:// URL';
+    const kinds = argument === 'LOCATION' ? 'a directory, an s3:// URL' : 'a backup file, an archive';
     throw new UsageError(argument, undefined, `is missing; give ${kinds}, or --config with an archive`);
   }
   const optional = <T>(name: string, check: checks.Check<T>) =>

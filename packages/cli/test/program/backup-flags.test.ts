@@ -65,6 +65,7 @@ async function run(...args: string[]): Promise<RunResult> {
       restore: took,
       recover: took,
       forget: took,
+      dump: took,
     },
     { out: () => {}, error: (text) => (error += text) },
   );

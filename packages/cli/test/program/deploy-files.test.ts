@@ -42,6 +42,7 @@ async function parseSettings(words: readonly string[]): Promise<NodeSettings> {
     restore: never,
     recover: never,
     forget: never,
+    dump: never,
     bench: never,
     copy: never,
     doctor: never,

@@ -83,6 +83,7 @@ async function run(...args: string[]): Promise<RunResult> {
       restore: async () => 0,
       recover: async () => 0,
       forget: async () => 0,
+      dump: async () => 0,
       bench: async () => 0,
       copy: async () => 0,
       doctor: async () => 0,

@@ -112,6 +112,7 @@ describe('a command-line argument', () => {
     restore: none,
     recover: none,
     forget: none,
+    dump: none,
     bench: none,
     copy: none,
     doctor: none,

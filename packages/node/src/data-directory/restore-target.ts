@@ -1,5 +1,5 @@
-import { mkdir, readdir, rename, rm } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { mkdir, readdir, rename, rm, rmdir } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
 import { SmaltiError } from '@smalti/core';
 import { IDENTITY_FILE } from '@smalti/core/steps';
 import { retryFileCall, syncFolder } from '@smalti/platform-node';
@@ -47,6 +47,8 @@ export interface UnfinishedRestore {
   /** The temporary folder for the log. Checkpoints are written to their final location. */
   readonly log: string;
   readonly release: Release;
+  /** Replaces `release` after a failure: it also removes the contents, which must be closed, and the folders that the restore has created. */
+  discard(): Promise<void>;
 }
 
 /**
@@ -55,6 +57,10 @@ export interface UnfinishedRestore {
  * @throws SmaltiError `STORAGE_LOCKED`, `STORAGE_FOREIGN`, `STORAGE_ACCESS`.
  */
 export async function beginRestore(data: string): Promise<UnfinishedRestore> {
+  const created: string[] = [];
+  for (let at = resolve(data); at !== dirname(at) && !(await exists(at).catch(() => true)); at = dirname(at))
+    created.push(at);
+  const existing = new Set(await readdir(data).catch(() => []));
   const release = await lockDirectory(data, NODE_LOCK, LOCK_HOLDER_TEXT);
   try {
     // Check again under the lock: another process may have used the directory in the meantime.
@@ -62,15 +68,33 @@ export async function beginRestore(data: string): Promise<UnfinishedRestore> {
     const log = join(data, NODE_FOLDERS.unfinishedRestore);
     await mkdir(log, { recursive: true, mode: 0o700 });
     await syncFolder(data);
-    for (const name of await listDirectory(data))
-      if (name !== NODE_FOLDERS.unfinishedRestore && name !== NODE_LOCK)
-        await rm(join(data, name), { recursive: true });
+    await removeContents(data);
     for (const name of await readdir(log)) await rm(join(log, name), { recursive: true });
-    return { log, release };
+    const discard = async (): Promise<void> => {
+      try {
+        await removeContents(data);
+        await rm(log, { recursive: true });
+        // Only the files of the lock are left. Windows cannot remove an open one.
+        for (const name of await readdir(data))
+          if (!existing.has(name)) await rm(join(data, name)).catch(() => {});
+      } finally {
+        await release();
+      }
+      // A folder stays if another process has begun to use it.
+      for (const folder of created) await rmdir(folder).catch(() => {});
+    };
+    return { log, release, discard };
   } catch (error) {
     await release();
     throw error;
   }
+}
+
+/** Keeps the lock, and the folder that marks the restore as unfinished. */
+async function removeContents(data: string): Promise<void> {
+  for (const name of await listDirectory(data))
+    if (name !== NODE_FOLDERS.unfinishedRestore && name !== NODE_LOCK)
+      await rm(join(data, name), { recursive: true });
 }
 
 /** Turns the directory into a node's data directory. Its contents must be durable and closed, and its lock must still be held. */

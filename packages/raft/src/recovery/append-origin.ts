@@ -1,7 +1,15 @@
-import { type ClusterId, type Entry, type GroupLog, type Hasher, toIndex } from '@smalti/core';
-import { type ClusterOrigin, Framer } from '@smalti/core/internal';
+import { type ClusterId, type Entry, EntryKind, type GroupLog, type Hasher, toIndex } from '@smalti/core';
+import { type ClusterOrigin, encodeEnvelope, Framer } from '@smalti/core/internal';
 import { awaitCallback } from '../async/await-callback.ts';
 import { draftRecord } from '../engine/log/records.ts';
+
+/** A restore commits these facts right after the origin, so they take effect before anything that the first leader logs. */
+export interface LogAdditions {
+  /** The lead of group time over calendar time. */
+  readonly leadMs?: number | null;
+  /** An encoded command of the state machine. */
+  readonly command?: Uint8Array | null;
+}
 
 /**
  * Ends the log of a restored or recovered cluster with a committed record of where its data came from.
@@ -14,14 +22,32 @@ export async function appendOrigin(
   origin: ClusterOrigin,
   checkpointTime: number,
   hasher: Hasher,
+  { leadMs, command }: LogAdditions = {},
 ): Promise<void> {
   const { index, term } = log.last;
   const [last] =
     index > log.base.index
       ? await awaitCallback<readonly Entry[]>((done) => log.read(index, index, 1, done))
       : [];
-  const commit = toIndex(index + 1);
-  const draft = draftRecord({ type: 'origin', cluster, origin });
-  const entries = new Framer(cluster, hasher).seal([draft], commit, term, last?.stamp ?? checkpointTime);
+  const drafts = [draftRecord({ type: 'origin', cluster, origin })];
+  if (leadMs) drafts.push(draftRecord({ type: 'clock', jumpMs: 0, lead: { leadMs, previousMs: leadMs } }));
+  if (command) {
+    const payload = encodeEnvelope({
+      type: 'plain',
+      origin: '0'.repeat(16),
+      request: 1,
+      part: 0,
+      of: 1,
+      command,
+    });
+    drafts.push({ kind: EntryKind.command, payload });
+  }
+  const commit = toIndex(index + drafts.length);
+  const entries = new Framer(cluster, hasher).seal(
+    drafts,
+    toIndex(index + 1),
+    term,
+    last?.stamp ?? checkpointTime,
+  );
   await awaitCallback((done) => log.write({ entries, hardState: { ...log.hardState, commit } }, done));
 }

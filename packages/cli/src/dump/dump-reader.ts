@@ -1,0 +1,202 @@
+import { isUtf8 } from 'node:buffer';
+import { SmaltiError } from '@smalti/core';
+import { isOptionsObject } from '@smalti/core/internal';
+import { parseExactJson } from '@smalti/machine/internal';
+import {
+  checkHiddenRow,
+  HIDDEN_PREFIX,
+  isDerivedKey,
+  reconcileDerived,
+  type StoredRow,
+  toJsonRow,
+  toStoredRow,
+} from '@smalti/machine/offline';
+import type { BackupFile } from '../backup-file/backup-file.ts';
+import { printable } from '../terminal/format.ts';
+import type { ProgressCallback } from '../terminal/progress.ts';
+import { checkEnd, checkHeader, checkRow, type DumpHeader, formatEnd } from './dump-format.ts';
+import { asBuffer, RowSorter, type SequencedRow } from './row-sorter.ts';
+
+const MAX_LINE_BYTES = 256 * 1024 * 1024;
+/** A message may quote the file, so it is cut at this many characters. */
+const MAX_MESSAGE_LENGTH = 10_000;
+/** A row from the file has its line number as its sequence number, and a derived row has this one. */
+const DERIVED_SEQUENCE = 0;
+
+/** These patterns recognize the first bytes of a file that must be converted. */
+const ENCODED_FILES: readonly (readonly [hex: RegExp, cause: string])[] = [
+  [/^1f8b/, 'it is compressed with gzip; pipe it in, as in gunzip -c FILE | smalti restore -'],
+  [/^(504b0304|28b52ffd|fd377a58|425a68)/, 'it is compressed; unpack it first'],
+  [
+    /^(fffe|feff|7b00|007b)/,
+    'it is in UTF-16 or UTF-32; save it as UTF-8. In PowerShell, give smalti dump a file name instead of using >',
+  ],
+];
+
+/** Reads, checks and sorts a dump. Call `readHeader`, `readRows` and `sortedRows` in this order. Their errors name the line. */
+export class DumpReader {
+  readonly #file: BackupFile;
+  readonly #progress: ProgressCallback;
+  readonly #sorter = new RowSorter();
+  readonly #lines: AsyncGenerator<Buffer, undefined>;
+  #lineNumber = 1;
+  #hasHeader = false;
+
+  constructor(file: BackupFile, progress: ProgressCallback) {
+    this.#file = file;
+    this.#progress = progress;
+    this.#lines = this.#splitLines();
+  }
+
+  /** @throws SmaltiError `STORAGE_FOREIGN` if the file is no dump; `STORAGE_VERSION`; `STORAGE_CORRUPT`. */
+  async readHeader(): Promise<DumpHeader> {
+    const start = asBuffer(await this.#file.read(0, 4)).toString('hex');
+    for (const [pattern, cause] of ENCODED_FILES) if (pattern.test(start)) throw this.#error(cause);
+    const line = await this.#nextLine();
+    if (line === null) throw this.#error('it is empty');
+    if (line.smalti !== 'dump')
+      throw this.#error('a dump must begin with its header, the line with "smalti":"dump"');
+    this.#hasHeader = true;
+    return this.#check(() => checkHeader(line));
+  }
+
+  /** @throws SmaltiError `STORAGE_CORRUPT`. */
+  async readRows(): Promise<void> {
+    const counts = new Map<string, number>();
+    for (;;) {
+      const line = await this.#nextLine();
+      if (line === null)
+        throw this.#error(
+          `the dump is truncated, because it has no end line: use a complete copy. If you removed that line on purpose, append ${formatEnd(counts)}`,
+        );
+      if ('smalti' in line) throw this.#error('this is a second header: a file can hold only one dump');
+      if (!('map' in line) && ('end' in line || 'counts' in line)) {
+        const endLine = this.#lineNumber;
+        if ((await this.#nextLine()) !== null)
+          throw this.#error(
+            `the dump has already ended in line ${endLine}: the line with the counts must be the last`,
+          );
+        return this.#check(() => checkEnd(line, counts), endLine);
+      }
+      const map = this.#check(() => this.#addRow(line));
+      counts.set(map, (counts.get(map) ?? 0) + 1);
+    }
+  }
+
+  /** Yields the rows in the order of the store. @throws SmaltiError `STORAGE_CORRUPT` for a duplicate key. */
+  async *sortedRows(): AsyncGenerator<StoredRow> {
+    const rows = this.#sorter.sorted();
+    let done = 0;
+    for (let next = (await rows.next()).value; next !== undefined; ) {
+      const { key } = next;
+      let derived: string | undefined;
+      let given: SequencedRow | undefined;
+      for (; next?.key === key; next = (await rows.next()).value) {
+        if (given !== undefined) throw this.#duplicateError(given, next);
+        if (next.sequence === DERIVED_SEQUENCE) derived = next.value;
+        else given = next;
+        this.#progress(++done, this.#sorter.size, 'storing rows', 'entries');
+      }
+      if (derived !== undefined) yield [key, reconcileDerived(derived, given?.value ?? derived)];
+      else if (given !== undefined && !isDerivedKey(key)) yield [key, given.value];
+    }
+  }
+
+  close(): Promise<void> {
+    return this.#sorter.close();
+  }
+
+  /** Returns the row's map. */
+  #addRow(line: Record<string, unknown>): string {
+    const row = checkRow(line);
+    const [key, value] = toStoredRow(row);
+    this.#sorter.add(key, this.#lineNumber, value);
+    if (key.startsWith(HIDDEN_PREFIX))
+      for (const derived of checkHiddenRow(key, value))
+        this.#sorter.add(derived[0], DERIVED_SEQUENCE, derived[1]);
+    return row.map;
+  }
+
+  /** Parses the next line that is not blank. Returns null at the end of the file. */
+  async #nextLine(): Promise<Record<string, unknown> | null> {
+    for (;;) {
+      const { value: bytes } = await this.#lines.next();
+      if (bytes === undefined) return null;
+      if (!isUtf8(bytes)) throw this.#error('the line is not valid UTF-8: save the dump in that encoding');
+      // Trimming also removes a byte order mark.
+      const text = bytes.toString().trim();
+      if (text !== '') return this.#check(() => parseLine(text));
+    }
+  }
+
+  async *#splitLines(): AsyncGenerator<Buffer, undefined> {
+    const parts: Buffer[] = [];
+    let done = 0;
+    for await (const piece of this.#file.pieces()) {
+      let rest = asBuffer(piece);
+      for (let end = rest.indexOf('\n'); end >= 0; end = rest.indexOf('\n')) {
+        const last = rest.subarray(0, end);
+        yield parts.length === 0 ? last : Buffer.concat([...parts.splice(0), last]);
+        this.#lineNumber += 1;
+        rest = rest.subarray(end + 1);
+      }
+      parts.push(rest);
+      if (parts.reduce((sum, { length }) => sum + length, 0) > MAX_LINE_BYTES)
+        throw this.#error(
+          `the line has more than ${MAX_LINE_BYTES} bytes: put each row on a line of its own`,
+        );
+      await this.#sorter.spillIfFull();
+      done += piece.length;
+      this.#progress(done, this.#file.length, 'reading the dump');
+    }
+    yield Buffer.concat(parts);
+  }
+
+  #check<T>(work: () => T, line = this.#lineNumber): T {
+    try {
+      return work();
+    } catch (error) {
+      const isNewer = error instanceof SmaltiError && error.code === 'STORAGE_VERSION';
+      throw this.#error((error as Error).message, line, isNewer ? error.code : undefined);
+    }
+  }
+
+  #duplicateError(first: SequencedRow, second: SequencedRow): SmaltiError {
+    const { map, key } = toJsonRow([first.key, first.value]);
+    const text = `line ${first.sequence} already has the key ${JSON.stringify(key)} of the map ${map}: remove one of the two rows`;
+    return this.#error(text, second.sequence);
+  }
+
+  #error(text: string, line = this.#lineNumber, code: SmaltiError['code'] = 'STORAGE_CORRUPT'): SmaltiError {
+    const file = this.#file.name;
+    const [cause, options] = [printable(text.slice(0, MAX_MESSAGE_LENGTH)), { details: { file, line } }];
+    return this.#hasHeader
+      ? new SmaltiError(code, `${file}:${line}: ${cause}`, options)
+      : new SmaltiError(
+          'STORAGE_FOREIGN',
+          `${file} is not a Smalti backup or dump (line ${line}): ${cause}`,
+          options,
+        );
+  }
+}
+
+function parseLine(text: string): Record<string, unknown> {
+  const rule = 'a dump has one JSON object on each line';
+  if (text.startsWith('[')) throw new TypeError(`${rule}, but this is an array: convert it with jq -c '.[]'`);
+  if (text === '{') throw new TypeError(`${rule}, but this one is pretty-printed: convert it with jq -c .`);
+  let json: unknown;
+  try {
+    json = parseExactJson(text);
+  } catch (error) {
+    const { message } = error as Error;
+    if (!(error instanceof SyntaxError)) throw new RangeError(`${message}, or as {"$bigint":"…"}`);
+    if (text.includes('\r'))
+      throw new TypeError('the lines end with CR alone: save the dump with LF or CRLF');
+    const isCut = text.startsWith('{') && !/\},?$/.test(text);
+    throw new TypeError(
+      `invalid JSON (${message}): ${rule}${isCut ? ', and this line may be truncated' : ''}`,
+    );
+  }
+  if (!isOptionsObject(json)) throw new TypeError(`${rule}, but this line has another value: remove it`);
+  return json;
+}

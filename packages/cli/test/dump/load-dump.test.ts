@@ -1,0 +1,151 @@
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { gzipSync } from 'node:zlib';
+import { defineMachine, defineService } from '@smalti/machine';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { runRestore } from '../../src/backup/run-restore.ts';
+import { BackupFile } from '../../src/backup-file/backup-file.ts';
+import { writeDump } from '../../src/dump/dump-format.ts';
+import { DumpReader } from '../../src/dump/dump-reader.ts';
+import { RowSorter } from '../../src/dump/row-sorter.ts';
+import type { RestoreSettings } from '../../src/settings/backup-settings.ts';
+
+/** Every later release must read this sample. */
+const SAMPLE = readFileSync(join(import.meta.dirname, 'format-1.jsonl'), 'utf8');
+const LINES = SAMPLE.trim().split('\n');
+const WITH_DUPLICATE = SAMPLE.replace('b\\u0000\\ud800', 'a');
+const withLines = (...numbers: number[]): string => numbers.map((number) => LINES[number - 1]).join('\n');
+const pipe = (dump: string | Uint8Array) => Readable.from([Buffer.from(dump)]);
+
+async function rewrite(dump: string | Uint8Array): Promise<string> {
+  const file = await BackupFile.openInput('-', pipe(dump));
+  const reader = new DumpReader(file, () => {});
+  const pieces: Uint8Array[] = [];
+  try {
+    const header = await reader.readHeader();
+    await reader.readRows();
+    await writeDump(header, reader.sortedRows(), async (bytes) => void pieces.push(bytes));
+    return Buffer.concat(pieces).toString();
+  } finally {
+    await reader.close();
+    await file.close();
+  }
+}
+
+describe('the reader of dumps', () => {
+  it.each([
+    ['as it was written', SAMPLE],
+    ['with a byte order mark, CRLF and blank lines', `\ufeff${SAMPLE.replaceAll('\n', ' \r\n\r\n')}`],
+    ['shuffled, and without a final newline', withLines(1, 7, 4, 6, 2, 5, 3, 8)],
+    ['with a line that spans two reads', SAMPLE.replace('"title":', `$&${' '.repeat(1024 * 1024)}`)],
+  ])('reads the sample %s', async (_, dump) => expect(await rewrite(dump)).toBe(SAMPLE));
+
+  it('derives the index of tasks from the tasks', async () => {
+    expect(await rewrite(withLines(1, 2, 3, 5, 6, 7, 8).replace('"@tasks":1', '"@tasks":0'))).not.toContain(
+      '@due',
+    );
+    expect(await rewrite(SAMPLE.replace('4096,1,', '8192,1,'))).toMatch(
+      /2000nightly","value":\["7.0.1",1\].*"@due":1/s,
+    );
+    expect(await rewrite(SAMPLE.replace('4096,1,', '4096,0,'))).toContain('["7.0.1",0]');
+  });
+
+  it.each([
+    [/it is empty/, ''],
+    [/gzip/, gzipSync(SAMPLE)],
+    [/UTF-16/, Buffer.from(`\ufeff${SAMPLE}`, 'utf16le')],
+    [/an array/, `[${LINES.join(',')}]`],
+    [/pretty-printed/, SAMPLE.replace('{', '{\n')],
+    [/CR alone/, LINES.join('\r')],
+    [/must begin with its header/, withLines(2, 1, 8)],
+    [/:1: the dump has format 2/, SAMPLE.replace('"format":1', '"format":2,"more":1')],
+    [/:1: "index" in the header is -1/, SAMPLE.replace('912', '-1')],
+    [/:3: this is a second header/, withLines(1, 2, 1)],
+    [/:3: the dump has already ended in line 2/, withLines(1, 8, 2)],
+    [/:4: a row of the map @tasks must/, SAMPLE.replace('"purge",', '')],
+    [/:5: the line is not valid UTF-8/, Buffer.from(SAMPLE, 'latin1')],
+    [/:5: the map name "my cards"/, SAMPLE.replace('cards', 'my cards')],
+    [/:5: "key" in the row is 1, but must be a string/, SAMPLE.replace('"key":"a"', '"key":1')],
+    [/:5: the integer 9007199254740993/, SAMPLE.replace('1234.5', '9007199254740993')],
+    [/:5: the tag "\$day" at "due"/, SAMPLE.replace('$date', '$day')],
+    [/:6: line 5 already has the key "a"/, WITH_DUPLICATE],
+    [/:7: the row has the unknown field "val"/, SAMPLE.replace('"value":12', '"val":12')],
+    [/:7: .*2 rows of the map cards.*replace this line with .*"cards":1/, withLines(1, 2, 3, 4, 5, 7, 8)],
+    [/:7: the dump is truncated/, withLines(1, 2, 3, 4, 5, 6, 7)],
+    [/:8: invalid JSON.*truncated/, SAMPLE.slice(0, -20)],
+  ])('reports %s', (message, dump) => expect(rewrite(dump)).rejects.toThrow(message));
+});
+
+describe('smalti restore of a dump', () => {
+  const declaration = { name: 'example.com/board', version: 3, state: {}, commands: {} };
+  let folder: string;
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), 'smalti-dump-'));
+  });
+  afterEach(() => {
+    vi.restoreAllMocks();
+    rmSync(folder, { recursive: true });
+  });
+
+  async function restore(
+    dump: string,
+    changes: Partial<RestoreSettings> = {},
+    interrupt?: () => AbortSignal,
+  ) {
+    const node = {
+      data: join(folder, 'new', 'data'),
+      id: 'n1',
+      listen: '',
+      address: '',
+      network: 'smalti',
+      keyFile: 'key',
+    };
+    const settings = { ...node, file: '-', json: false, machine: defineService(declaration), ...changes };
+    const keys = { keys: [Buffer.from('the key of the new group')], exposed: false, doubt: null };
+    const printed: string[] = [];
+    const print = (text: string): void => void printed.push(text);
+    await runRestore(settings, keys, { out: print, error: print }, pipe(dump), interrupt);
+    return printed.join('');
+  }
+
+  it('names the due tasks and the hold', async () => {
+    expect(await restore(SAMPLE)).toMatch(
+      /index 912.*tasks are due.*purge: 1 \("nightly"\).*empty the data directory.*--hold-tasks/s,
+    );
+  });
+
+  it('only warns if the tasks cannot be read', async () => {
+    vi.spyOn(RowSorter.prototype, 'close').mockRejectedValueOnce(new Error('EIO'));
+    expect(await restore(SAMPLE)).toMatch(
+      /cannot read the restored tasks \(EIO\).*--hold-tasks.*created n1/s,
+    );
+  });
+
+  it('leaves nothing behind after a late mistake or an interrupt', async () => {
+    await expect(restore(WITH_DUPLICATE)).rejects.toThrow(/already has the key/);
+    expect(readdirSync(folder)).toEqual([]);
+    const data = join(folder, 'volume');
+    mkdirSync(data);
+    await expect(restore(SAMPLE, { data }, () => AbortSignal.abort())).rejects.toThrow(/interrupted/);
+    expect(readdirSync(data)).toEqual([]);
+  });
+
+  it('checks the machine before it reads a row', async () => {
+    await expect(restore(`${withLines(1).replace('board', 'bank')}\nno JSON`)).rejects.toThrow(
+      /cannot be opened with/,
+    );
+  });
+
+  it('holds the tasks only of a service that logs writes, even if it has written nothing', async () => {
+    const empty = `${withLines(1)}\n{"end":true,"counts":{}}`;
+    const hold = (machine: NonNullable<RestoreSettings['machine']>) =>
+      restore(empty, { machine, holdTasks: true });
+    await expect(hold(defineMachine(declaration))).rejects.toThrow(/needs a service:/);
+    await expect(hold(defineService({ ...declaration, logWritesSince: 3 }))).rejects.toThrow(
+      /before that switch/,
+    );
+    expect(await hold(defineService(declaration))).toContain('release-tasks');
+  });
+});

@@ -1,0 +1,158 @@
+import {
+  ByteWriter,
+  cursor,
+  type Entry,
+  EntryKind,
+  toGroupId,
+  toIndex,
+  toPeerId,
+  toTerm,
+} from '@smalti/core';
+import {
+  CheckpointCutter,
+  DEFAULT_CHECKPOINT_FORMAT,
+  type ItemSource,
+  itemSource,
+} from '@smalti/core/checkpoint';
+import { SessionTable, sessionKeyAt } from '@smalti/core/client-session';
+import {
+  type EntryDraft,
+  encodeEnvelope,
+  encodeMachineVersion,
+  encodeSkip,
+  Framer,
+  nameOfEntry,
+} from '@smalti/core/internal';
+import { OLD_CLUSTER } from '@smalti/fixtures/checkpoints';
+import { defineMachine, defineService, mapOf } from '@smalti/machine';
+import { Form, valueCodec } from '@smalti/machine/internal';
+import { toJsonRow } from '@smalti/machine/offline';
+import { nodeHasher } from '@smalti/platform-node';
+import { describe, expect, it } from 'vitest';
+import {
+  type ReplayedState,
+  replayHandlers,
+  replayWrites,
+  type StoredState,
+} from '../../src/dump/stored-state.ts';
+
+const name = 'example.com/sums';
+const service = defineService({ name, version: 2, state: {}, commands: {} });
+const machine = defineMachine({
+  name,
+  state: { a: mapOf<number>() },
+  commands: {
+    add({ a }, amount: number) {
+      if (amount < 0) throw new Error('negative');
+      a.update('x', (sum = 0) => sum + amount);
+    },
+  },
+});
+const seal = (first: number, drafts: EntryDraft[]) =>
+  new Framer(OLD_CLUSTER, nodeHasher).seal(drafts, toIndex(first), toTerm(1), 2_000);
+
+/** Returns a checkpoint at index 10, in which the maps `a` and `b` have the value 0 under `x` and `y`, and the entries after it. */
+function stateWith(entries: readonly Entry[], version = 1): StoredState {
+  const items = ['a\0x', 'a\0y', 'b\0x', 'b\0y'].map((key) => ({
+    key: Buffer.from(key),
+    value: valueCodec.encode(0),
+  }));
+  const cutter = new CheckpointCutter({
+    header: {
+      format: { ...DEFAULT_CHECKPOINT_FORMAT, version },
+      cluster: OLD_CLUSTER,
+      group: toGroupId('a1'.repeat(32)),
+      anchor: cursor(1, 10),
+      time: 1_000,
+      machine: { signature: service.signature, version: 1 },
+      configuration: Uint8Array.of(1),
+    },
+    sections: new Map<string, ItemSource>([
+      ['machine', itemSource(items)],
+      ['sessions', new SessionTable().capture()],
+    ]),
+    hasher: nodeHasher,
+  });
+  const stored = new Map<string, Uint8Array>();
+  while (cutter.result === null) for (const chunk of cutter.step(65_536)) stored.set(chunk.name, chunk.bytes);
+  return {
+    root: cutter.result.root,
+    chunks: { get: async (names) => names.map((each) => stored.get(each) ?? null) },
+    skips: [],
+    entries: () => [entries.slice(0, 2), entries.slice(2)],
+  };
+}
+
+function inSession(sequence: number, command: Uint8Array, of = 1): EntryDraft {
+  const place = {
+    session: sessionKeyAt(new Uint8Array(16), 0),
+    sequence,
+    through: 0,
+    opening: sequence === 1 ? 10 : null,
+  };
+  return {
+    kind: EntryKind.command,
+    payload: encodeEnvelope({ type: 'command', ...place, part: 0, of, command }),
+  };
+}
+
+/** Encodes logged writes, in which null deletes a key. */
+function writes(values: Record<string, number | null>, cleared: string[] = []): Uint8Array {
+  const writer = new ByteWriter()
+    .u8(0)
+    .u8(0)
+    .u8(Form.writes)
+    .text('set')
+    .u8(0)
+    .bytes(valueCodec.encode(null));
+  writer.varint(cleared.length);
+  for (const map of cleared) writer.text(`${map}\0`).bytes(Buffer.from(`${map}\0\xff`, 'latin1'));
+  writer.varint(Object.keys(values).length);
+  for (const [key, value] of Object.entries(values))
+    writer.text(key.replace('.', '\0')).bytes(value === null ? new Uint8Array(0) : valueCodec.encode(value));
+  return writer.finish();
+}
+
+async function collect(state: ReplayedState) {
+  const rows: string[] = [];
+  for await (const row of state.rows) rows.push(Object.values(toJsonRow(row)).join(' '));
+  return { ...state, rows };
+}
+
+describe('the replay of a stored state', () => {
+  it.each([1, 2])(
+    'equals a replica after duplicates, clears and an unfinished run, in format %i',
+    async (format) => {
+      const first = inSession(1, writes({ 'a.x': 1, 'a.w': 1, 'b.w': 1, 'c.x': 1 }));
+      const entries = seal(11, [
+        first,
+        inSession(2, writes({ 'a.x': 2, 'c.x': null, 'b.y': 2 }, ['b'])),
+        first,
+        { kind: EntryKind.version, payload: encodeMachineVersion(2) },
+        inSession(3, writes({ 'a.x': 3 }), 2),
+      ]);
+      const state = stateWith(entries, format);
+      const rows = ['@service  true', 'a w 1', 'a x 2', 'a y 0', 'b y 2'];
+      const expected = { index: 15, time: 2_000, version: 2, unappliedCommand: null, rows };
+      expect(await replayWrites(state, '', collect)).toEqual(expected);
+      expect(await collect(await replayHandlers(state, service()))).toEqual(expected);
+      expect((await replayWrites(state, '@', collect)).rows).toEqual(['@service  true']);
+    },
+  );
+
+  it('needs the handlers of defineMachine, and honours a skip after the last entry', async () => {
+    const add = (amount: number, i: number) =>
+      inSession(i + 1, machine.codecs.commands.encode(machine.command('add', amount)));
+    const entries = seal(11, [5, -1, 2].map(add));
+    const state = stateWith(entries);
+    expect((await replayWrites(state, '', collect)).unappliedCommand).toBe('add');
+    await expect(replayHandlers(state, machine())).rejects.toThrow(/entry 12 cannot be applied: .*negative/);
+    const payload = encodeSkip({
+      entry: nameOfEntry(entries[1] as Entry),
+      by: toPeerId('n1'),
+      reason: 'a bug',
+    });
+    const skips = seal(20, [{ kind: EntryKind.skip, payload }]);
+    expect((await collect(await replayHandlers({ ...state, skips }, machine()))).rows).toContain('a x 7');
+  });
+});

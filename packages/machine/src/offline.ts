@@ -1,0 +1,97 @@
+/*
+ * The entry point `@smalti/machine/offline` lets the command line read and build the state of a defined machine without its definition. It
+ * may change in any release.
+ */
+import { type AnyStateMachine, RejectCommand, type StateMachine, withoutCopies } from '@smalti/core';
+import { decodeText, encodeText } from './binary-string.ts';
+import { ENCODING_ID, HIDDEN_PREFIX, MEMBER_NAME_PATTERN } from './handler-table.ts';
+import { fromTagged, toTagged } from './json.ts';
+import { decodeCommand, encodeCommand, type ServiceCommand } from './service/codecs.ts';
+import { Form } from './service/raw-call.ts';
+import { NOT_RUN } from './service/round.ts';
+import { SWITCH_KEY } from './service/service-machine.ts';
+import { DUE_MAP } from './service/tasks.ts';
+import type { Writes } from './service/write-set.ts';
+import { decodeStored, encodeStored, valueCodec } from './value-codec.ts';
+
+export { checkHiddenRow, holdCommand, summarizeTasks, type TaskSummary } from './service/stored-tasks.ts';
+export { HIDDEN_PREFIX, SWITCH_KEY };
+
+/** A store holds a row as two binary strings. */
+export type StoredRow = [key: string, value: string];
+
+/** The value of this row is tagged JSON. */
+export interface JsonRow {
+  readonly map: string;
+  readonly key: string;
+  readonly value: unknown;
+}
+
+export function signatureOf(name: string): string {
+  return `${name}/${ENCODING_ID}`;
+}
+
+/** Returns null unless the signature comes from `defineService` or `defineMachine`. */
+export function definedNameOf(signature: string): string | null {
+  const suffix = signatureOf('');
+  return signature.endsWith(suffix) ? signature.slice(0, -suffix.length) : null;
+}
+
+export function toJsonRow([key, value]: StoredRow): JsonRow {
+  const text = decodeText(key);
+  const end = text.indexOf('\0');
+  return { map: text.slice(0, end), key: text.slice(end + 1), value: toTagged(decodeStored(value)) };
+}
+
+/** @throws TypeError if the map's name or the value is invalid. */
+export function toStoredRow({ map, key, value }: JsonRow): StoredRow {
+  if (!MEMBER_NAME_PATTERN.test(map.startsWith(HIDDEN_PREFIX) ? map.slice(1) : map))
+    throw new TypeError(`the map name ${JSON.stringify(map)} is invalid: use the name that state declares`);
+  return [encodeText(`${map}\0${key}`), encodeStored(fromTagged(value))];
+}
+
+/** Returns true for a key in the index of tasks, which {@link checkHiddenRow} derives from the tasks themselves. */
+export function isDerivedKey(key: string): boolean {
+  return key.startsWith(`${DUE_MAP}\0`);
+}
+
+/** Only a given index row has the count of a task's open claims. That row is kept if it still has the task's id and attempts. */
+export function reconcileDerived(derived: string, given: string): string {
+  const [ours, theirs] = [decodeStored(derived), decodeStored(given)];
+  const matches = Array.isArray(ours) && Array.isArray(theirs) && ours.every((each, i) => each === theirs[i]);
+  return matches ? given : derived;
+}
+
+/**
+ * Returns a machine of any version that reports logged writes instead of storing them. Its results equal those of a replica, because
+ * client sessions store them.
+ * @param onCall receives each command in the form of `defineMachine`, whose writes only its handler knows.
+ */
+export function recordingMachine(
+  signature: string,
+  onWrites: (writes: Writes) => void,
+  onCall: (name: string) => void,
+): AnyStateMachine {
+  let hasSwitched = false;
+  const machine: StateMachine<ServiceCommand, unknown, unknown> = {
+    descriptor: { name: 'recorder', version: '1', contract: 'state-machine', contractVersion: 1 },
+    signature,
+    version: Number.MAX_SAFE_INTEGER,
+    commands: withoutCopies({ encode: encodeCommand, decode: decodeCommand }),
+    queries: valueCodec,
+    results: valueCodec,
+    query: () => undefined,
+    apply(command) {
+      if (command.form === undefined) return void onCall(command.name);
+      if (command.form !== Form.writes) {
+        const { reason, message } = command.form === Form.rejection ? command : NOT_RUN;
+        throw new RejectCommand(reason, message);
+      }
+      if (!hasSwitched) onWrites({ ranges: [], keys: [[SWITCH_KEY, encodeStored(true)]] });
+      hasSwitched = true;
+      onWrites(command);
+      return command.result;
+    },
+  };
+  return machine;
+}
