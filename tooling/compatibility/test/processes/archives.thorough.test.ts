@@ -1,0 +1,218 @@
+import { readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { runRestore, runVerify } from '@smalti/cli/internal';
+import { silentLogger } from '@smalti/core';
+import {
+  Cluster,
+  type ClusterNode,
+  freePort,
+  Operator,
+  PROGRAM,
+  tokenFlags,
+  until,
+} from '@smalti/integration-tests/processes';
+import { type ArchiveStatus, readKeyFile } from '@smalti/node/internal';
+import { openSmalti } from 'smalti';
+import { expect, it } from 'vitest';
+import { call, withClient } from '../../src/content.ts';
+import { readFacts, WAIT_TIMEOUT_MS } from '../../src/recorded-group.ts';
+import {
+  findRelease,
+  hasClient,
+  RELEASES,
+  recordedFile,
+  releasedProgram,
+  scratchFolder,
+  unpack,
+} from '../../src/released.ts';
+import { run } from '../../src/surface/run.ts';
+
+/** The pause before and after the moment that follows each write. */
+const WRITE_PAUSE_MS = 100;
+
+it.each(RELEASES.filter(hasClient))(
+  'the archive of $version is read as that release reads it',
+  async (release) => {
+    using scratch = scratchFolder();
+    unpack(recordedFile(release, 'data.tar.gz'), scratch.path);
+    const { point } = readFacts(release);
+    const byTime = point === undefined ? [] : [['--to', new Date(point.time).toISOString()]];
+    for (const flags of [[], ['--list'], ...byTime]) {
+      const words = ['verify', join(scratch.path, 'archive'), '--json', ...flags];
+      const [then, today] = [
+        await run(releasedProgram(release, scratch.path), words),
+        await run(PROGRAM, words),
+      ];
+      expect(today).toMatchObject({ code: 0, error: then.error });
+      expect(JSON.parse(today.out)).toMatchObject(JSON.parse(then.out));
+    }
+  },
+);
+
+/** Writes one new key after another, through any node. */
+class Writer implements AsyncDisposable {
+  /** Each write has its log index, and a time at which it was the newest one. */
+  readonly acknowledged: { key: string; index: number; time: number }[] = [];
+  readonly #done: Promise<void>;
+  #isStopped = false;
+
+  constructor(nodes: readonly ClusterNode[]) {
+    this.#done = this.#write(nodes);
+  }
+
+  async untilMore(): Promise<void> {
+    const count = this.acknowledged.length + 3;
+    await until('more writes succeed', () => this.acknowledged.length >= count, WAIT_TIMEOUT_MS);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#isStopped = true;
+    await this.#done;
+  }
+
+  async #write(nodes: readonly ClusterNode[]): Promise<void> {
+    for (let n = 0; !this.#isStopped; n++) {
+      const [key, node] = [`write-${n}`, nodes[n % nodes.length] as ClusterNode];
+      const answer = await fetch(`http://${node.http}/kv/${key}`, { method: 'PUT', body: 'paid' }).catch(
+        () => null,
+      );
+      await pause(WRITE_PAUSE_MS);
+      if (answer?.status === 204)
+        this.acknowledged.push({ key, index: Number(answer.headers.get('smalti-index')), time: Date.now() });
+      await pause(WRITE_PAUSE_MS);
+    }
+  }
+}
+
+async function archiveOf(node: ClusterNode): Promise<ArchiveStatus> {
+  return ((await node.status('?digest=none')) as unknown as { archive: ArchiveStatus }).archive;
+}
+
+/** Restores an index in this process, starts the node, and returns its keys. */
+async function restoreKeys(
+  { directory, keyFile }: Cluster,
+  file: string,
+  index: number,
+): Promise<Set<string>> {
+  const [data, resp, keys] = [
+    join(directory, 'restored'),
+    `127.0.0.1:${await freePort()}`,
+    readKeyFile(keyFile),
+  ];
+  const node = { data, id: 'n1', listen: '', address: '', network: 'smalti', keyFile };
+  await runRestore(
+    { file, ...node, to: { index }, json: true },
+    { ...keys, doubt: null },
+    { out: () => {}, error: expect.fail },
+  );
+  const restored = await openSmalti({
+    data,
+    key: keys.keys[0] as Uint8Array,
+    redis: resp,
+    logger: silentLogger,
+  });
+  try {
+    return new Set((await withClient({ resp }, (client) => call(client, 'KEYS', '*'))) as string[]);
+  } finally {
+    await restored.close();
+    rmSync(data, { recursive: true });
+  }
+}
+
+async function indexAt(file: string, time: number): Promise<number> {
+  let json = '';
+  await runVerify({ file, to: { time }, json: true }, { out: (text) => (json += text), error: expect.fail });
+  return JSON.parse(json).index;
+}
+
+it('a rolling upgrade from 0.6.0 under writes, with a rollback, leaves every point restorable', async () => {
+  using scratch = scratchFolder();
+  const [archive, released] = [
+    join(scratch.path, 'archive'),
+    releasedProgram(findRelease('0.6.0'), scratch.path),
+  ];
+  await using cluster = await Cluster.plan({
+    flags: ['--archive', archive, '--archive-every', '5s', '--policy', 'none', ...tokenFlags(scratch.path)],
+  });
+  const [a, b, c] = cluster.nodes as [ClusterNode, ClusterNode, ClusterNode];
+  const operator = new Operator(cluster);
+  const untilArchive = (what: string, holds: (status: ArchiveStatus) => boolean) =>
+    until(what, async () => holds(await archiveOf(await cluster.leader())), WAIT_TIMEOUT_MS);
+  for (const node of cluster.nodes) node.program = released;
+  cluster.launch();
+  await cluster.ready(WAIT_TIMEOUT_MS);
+  await untilArchive('the first backup exists', ({ index }) => index !== null);
+
+  await using writer = new Writer(cluster.nodes);
+  const restart = async (node: ClusterNode, program: string, how: 'stop' | 'kill'): Promise<void> => {
+    await node[how]();
+    node.program = program;
+    node.launch();
+    await node.ready(WAIT_TIMEOUT_MS);
+    await writer.untilMore();
+  };
+  const backUpOn = async (node: ClusterNode): Promise<void> => {
+    await until(`${node.id} leads`, () => operator.mustRun('transfer', node.id), WAIT_TIMEOUT_MS);
+    const { committed } = await node.status('?digest=none');
+    await untilArchive(`${node.id} has archived a checkpoint`, ({ index }) => (index ?? 0) > committed);
+    await writer.untilMore();
+  };
+  await writer.untilMore();
+
+  // Two nodes are upgraded, and one of them leads. The archive stays readable for the release.
+  for (const node of [a, b]) await restart(node, PROGRAM, 'stop');
+  await backUpOn(a);
+  expect(await operator.mustRun('status')).toMatch(/backups still use layout 1: .*n3/);
+  await restart(a, released, 'kill');
+  await restart(b, released, 'stop');
+  await backUpOn(a);
+  expect(readdirSync(archive)).not.toContain('v2');
+  expect(await run(released, ['verify', archive])).toMatchObject({ code: 0, error: '' });
+
+  // The last upgrade causes the switch, and its leader is killed.
+  for (const node of [b, c, a]) await restart(node, PROGRAM, 'stop');
+  await until('the switch has begun', () => readdirSync(archive).includes('v2'), WAIT_TIMEOUT_MS);
+  await restart(await cluster.leader(), PROGRAM, 'kill');
+  await backUpOn(b);
+  expect(await archiveOf(b)).toMatchObject({ layout: 2, waitsFor: null, error: null });
+  expect((await run(released, ['verify', archive])).error).toMatch(/STORAGE_VERSION .*layout v2/);
+
+  // The group refuses a rollback now, and that node's directory stays usable.
+  await c.stop();
+  c.program = released;
+  c.launch();
+  await until('the old node is refused', () => c.output.includes('archive has layout 2'), WAIT_TIMEOUT_MS);
+  await restart(c, PROGRAM, 'kill');
+  await writer[Symbol.asyncDispose]();
+  const writes = writer.acknowledged;
+  const [first, last] = [writes[0]?.index ?? 0, writes.at(-1)?.index ?? 0];
+  await untilArchive('all writes are archived', ({ logIndex }) => (logIndex ?? 0) >= last);
+  const [{ history }, { cluster: id }] = [await archiveOf(c), await c.status()];
+  await Promise.all(cluster.nodes.map((node) => node.kill()));
+
+  const listed: { history: string }[] = JSON.parse(
+    await operator.mustRun('verify', archive, '--list', '--json'),
+  );
+  expect(new Set(listed.map((each) => each.history))).toEqual(new Set([history]));
+  const expectState = async (index: number): Promise<void> => {
+    const keys = await restoreKeys(cluster, archive, index);
+    expect(
+      writes.filter((write) => keys.has(write.key) !== write.index <= index),
+      `index ${index}`,
+    ).toEqual([]);
+  };
+  for (let index = first; index <= last; index++) await expectState(index);
+  for (const write of writes.slice(0, -1)) {
+    const selected = await indexAt(archive, write.time);
+    expect(writes.findLast(({ index }) => index <= selected)).toBe(write);
+  }
+
+  // The new objects need none of the old ones.
+  await operator.mustRun('forget', archive, '--cluster', String(id), '--old-layout', '--yes');
+  const files = readdirSync(archive, { recursive: true, withFileTypes: true }).filter((each) =>
+    each.isFile(),
+  );
+  expect(files.filter(({ parentPath }) => !parentPath.startsWith(join(archive, 'v2')))).toEqual([]);
+  await expectState(last);
+});
