@@ -30,18 +30,14 @@ export async function runForget(settings: ForgetSettings, output: Output): Promi
   const subject = `${history === null ? 'layout 1' : `history ${history}`} of cluster ${cluster}`;
   const print = (text: string): void => (json ? undefined : output.out(`${text}\n`));
   print(`${location}: ${subject}\n${showPlan(plan)}`);
-  const deleted = yes && keys.length > 0;
-  if (deleted) {
-    print('checking that no node still writes these backups, which can take three minutes');
+  if (yes) {
+    if (history !== null)
+      print('checking that no node still writes this history, which can take three minutes');
     await plan.run(signal);
-    print(`deleted ${subject}`);
-  } else
-    print(
-      keys.length === 0
-        ? 'there is nothing to delete'
-        : 'nothing was deleted; add --yes to delete these objects permanently',
-    );
-  if (json) output.out(jsonText({ location, cluster, history, deleted, bytes, sharedBytes, ranges, keys }));
+  }
+  print(yes ? `deleted ${subject}` : 'nothing was deleted; add --yes to delete these objects permanently');
+  if (json)
+    output.out(jsonText({ location, cluster, history, deleted: yes, bytes, sharedBytes, ranges, keys }));
   return ExitCode.done;
 }
 
