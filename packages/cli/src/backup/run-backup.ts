@@ -160,6 +160,7 @@ function verifyArchived(
     const { index, time, logBytes: bytes } = point;
     return {
       ...summary,
+      parts: download.parts,
       ...(to !== undefined && { index, term, time, machine, checkpoint }),
       ...(bytes > 0 && { log: { index, time, bytes } }),
     };
