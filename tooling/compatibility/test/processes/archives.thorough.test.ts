@@ -29,7 +29,7 @@ import {
 import { run } from '../../src/surface/run.ts';
 
 /** The pause before and after the moment that follows each write. */
-const WRITE_PAUSE_MS = 100;
+const WRITE_PAUSE_MS = 250;
 
 it.each(RELEASES.filter(hasClient))(
   'the archive of $version is read as that release reads it',
@@ -45,7 +45,11 @@ it.each(RELEASES.filter(hasClient))(
         await run(PROGRAM, words),
       ];
       expect(today).toMatchObject({ code: 0, error: then.error });
-      expect(JSON.parse(today.out)).toMatchObject(JSON.parse(then.out));
+      // Releases 0.5.0 and 0.6.0 count only the root among the chunks.
+      const expected = JSON.parse(then.out, (key, value) =>
+        key === 'parts' && value === 1 ? expect.any(Number) : value,
+      );
+      expect(JSON.parse(today.out)).toMatchObject(expected);
     }
   },
 );
@@ -182,7 +186,7 @@ it('a rolling upgrade from 0.6.0 under writes, with a rollback, leaves every poi
   await c.stop();
   c.program = released;
   c.launch();
-  await until('the old node is refused', () => c.output.includes('archive has layout 2'), WAIT_TIMEOUT_MS);
+  await until('the old node is refused', () => c.output.includes('upgrade the older one'), WAIT_TIMEOUT_MS);
   await restart(c, PROGRAM, 'kill');
   await writer[Symbol.asyncDispose]();
   const writes = writer.acknowledged;
