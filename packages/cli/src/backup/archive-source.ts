@@ -107,7 +107,7 @@ export class ArchiveSource {
     const { history: name } = this.#source;
     if (name === undefined) return histories;
     // Late objects of layout 1 continue the old part of a history, and take its names.
-    for (const candidates of [histories.flatMap(({ lateOld }) => lateOld ?? []), histories]) {
+    for (const candidates of [lateOldOf(histories), histories]) {
       const named = candidates.filter((each) => each.isNamed(name));
       if (named.length > 0) return named;
     }
@@ -236,7 +236,7 @@ export class ArchiveSource {
           each.root === (root ?? each.root),
       );
     const listed = await this.histories();
-    for (const late of new Set(listed.flatMap(({ lateOld }) => lateOld ?? [])))
+    for (const late of lateOldOf(listed))
       this.#warn(
         'the archive has backups in layout 1 that were written after the switch to layout 2, as by a group that was rolled back to an ' +
           `older release. They are read only with ${formatHistoryFlags([late])}`,
@@ -314,7 +314,13 @@ export function showRange({ from, to }: RestorableRange): string {
 
 /** Adds the histories in layout 1 that were written after the switch to layout 2. Only their names select those. */
 export function withLateOld(histories: readonly ArchivedHistory[]): ArchivedHistory[] {
-  return [...new Set([...histories, ...histories.flatMap(({ lateOld }) => lateOld ?? [])])];
+  return [...histories, ...lateOldOf(histories)];
+}
+
+/** Histories that have branched after the switch report the same late one. */
+function lateOldOf(histories: readonly ArchivedHistory[]): ArchivedHistory[] {
+  const late = histories.flatMap(({ lateOld }) => lateOld ?? []);
+  return [...new Map(late.map((each) => [each.name, each])).values()];
 }
 
 /** A number of ten digits can be a log index too, so it counts as a time only if the history has no such index. */

@@ -41,6 +41,7 @@ import {
   NODE_LOCK,
 } from '@smalti/node/internal';
 import { findHolder, nodePlatform, openDisk } from '@smalti/platform-node';
+import { ancestryOf } from '@smalti/raft/internal';
 import { openWal } from '@smalti/storage-wal';
 import { wsTransport } from '@smalti/transport-ws';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
@@ -229,6 +230,12 @@ describe('smalti recover', () => {
     const node = await start(join(dir, 'new'));
     try {
       expect(node.group?.status().cluster).toBe(facts.cluster);
+      await node.group?.when.online();
+      expect(ancestryOf(node.group ?? {}).current()?.origin).toEqual({
+        cluster: CLUSTER,
+        index: 20,
+        history: null,
+      });
     } finally {
       await node.close();
     }
