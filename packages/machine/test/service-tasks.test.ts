@@ -376,3 +376,17 @@ it('warns of the first ten failed tasks of a name', async () => {
   );
   expect(leader.taskWarnings.at(-1)?.message).toMatch(/smalti retry-task.*not logged/);
 });
+
+it.each(['mail', 'note'])(
+  'a hold that follows the claim of %s keeps it from running, and refunds the attempt',
+  async (name) => {
+    const leader = new Leader();
+    leader.plan('a', 0, name);
+    const round = leader.round.bind(leader);
+    leader.round = (call) => round(call, encodeTaskCall('@control', { key: '', id: '' }, 'hold', ''));
+    await leader.lead();
+    expect([leader.sent[0], leader.tasks]).toMatchObject(['@claim', [{ state: 'pending', attempts: 0 }]]);
+    expect(leader.taskWarnings).toMatchObject([{ message: expect.stringContaining('on hold') }]);
+    expect(leader.hooks.nextTaskAt()).toBe(Number.POSITIVE_INFINITY);
+  },
+);

@@ -25,7 +25,13 @@ import {
   resolveCheckpointOptions,
   resolvePaging,
 } from './api/checkpoint-options.ts';
-import { bootstrapDelayMs, resolveLeaseMs, resolveLimits, resolveTiming } from './api/defaults.ts';
+import {
+  bootstrapDelayMs,
+  resolveActionDrainMs,
+  resolveLeaseMs,
+  resolveLimits,
+  resolveTiming,
+} from './api/defaults.ts';
 import type { Group, GroupNames, JoinOptions, NodeOptions, SmaltiNode } from './api/group.ts';
 import {
   acceptedKeys,
@@ -207,6 +213,7 @@ export class Node implements SmaltiNode {
     }
     const cluster = parseClusterId(join.cluster);
     const timing = resolveTiming(join.timing);
+    const actionDrainTimeoutMs = resolveActionDrainMs('actionDrainTimeoutMs', join.actionDrainTimeoutMs);
     const leaseMs = resolveLeaseMs(join.reads, timing);
     const limits = resolveLimits(join.limits, transport.maxMessageBytes);
     refuseOtherMachine(join, slot, this.#rollbackDetector.groupIdInputs);
@@ -277,6 +284,7 @@ export class Node implements SmaltiNode {
       autoInit,
       voters,
       ephemeral,
+      actionDrainTimeoutMs,
       ticket: join.ticket,
       preference,
       hasLogOfCluster: (other) => this.#storedClusters.holds(other, slot),

@@ -10,6 +10,7 @@ import {
 } from '@smalti/machine';
 import type { CallerOptions, LiveQueriesOf, TaskControls } from '@smalti/machine/internal';
 import type { Member } from '@smalti/node';
+import { drainActions } from '@smalti/raft/internal';
 import { liveQuery } from './live-query.ts';
 import { COMMAND_OPTIONS, checkOptions, DefinedMember, QUERY_OPTIONS } from './machine-member.ts';
 
@@ -25,6 +26,7 @@ export class ServiceMember<Commands, Queries> extends DefinedMember<Commands, Qu
   override readonly queries: CallsOf<Queries, ReadOptions & CallerOptions>;
   /** Lists, retries, cancels, runs and holds the scheduled tasks. */
   readonly scheduled: TaskControls;
+  readonly #unguardedGroup: object;
   readonly #service: ServiceDefinition<Commands, Queries>;
 
   /** `openSmalti` creates it. */
@@ -34,6 +36,7 @@ export class ServiceMember<Commands, Queries> extends DefinedMember<Commands, Qu
   ) {
     super(member, service);
     this.#service = service;
+    this.#unguardedGroup = member.group;
     this.scheduled = service.scheduled({
       execute: async (command) => ({ result: await this.execute(command) }),
       query: async (query) => ({ result: await this.query(query) }),
@@ -58,6 +61,19 @@ export class ServiceMember<Commands, Queries> extends DefinedMember<Commands, Qu
       (name, input, { caller, ...options }) =>
         this.query(this.#service.query(name, input, { caller }), options),
     );
+  }
+
+  /**
+   * Starts no further action, waits for the running ones, and then closes like {@link MachineMember.close}.
+   * @param options its `timeoutMs` limits the wait for actions, in milliseconds. Default: the option `actionDrainTimeoutMs`, or 4,000.
+   */
+  override close(options: { readonly timeoutMs?: number | undefined }): Promise<void>;
+  /** Closes with the default wait for actions. */
+  override close(): Promise<void>;
+  override async close(options?: { readonly timeoutMs?: number | undefined }): Promise<void> {
+    // Unknown options pass, because a bound `close` may serve as a listener.
+    void drainActions(this.#unguardedGroup, options?.timeoutMs);
+    await super.close();
   }
 }
 

@@ -12,6 +12,7 @@ import {
   processHeap,
 } from '@smalti/node/internal';
 import { adaptLogger } from '@smalti/platform-node';
+import { DEFAULT_ACTION_DRAIN_MS } from '@smalti/raft/internal';
 import { pino } from 'pino';
 import { sendToParent } from '../local-cluster/ipc-messages.ts';
 import { type LogOutput, standardOutput } from '../terminal/log-output.ts';
@@ -21,8 +22,8 @@ import { DemoMode } from './demo-mode.ts';
 import { NodeSignals } from './node-signals.ts';
 import { StartupReporter } from './startup-reporter.ts';
 
-/** How long a shutdown may take before the process exits anyway. The limit is longer than the time that the servers take to drain. */
-const STOP_TIMEOUT_MS = 8_000;
+/** How long a shutdown may take before the process exits anyway. It covers the default wait for actions, and the drain of the servers. */
+const STOP_TIMEOUT_MS = 9_000;
 /**
  * The same limit for an ephemeral node, whose vote is lost if the process exits too early. Its group waits for the handover for up to a
  * minute with the default timing.
@@ -130,7 +131,12 @@ async function runNode(
   // Removal is intentional, so it is reported but is not a failure.
   if (typeof end !== 'string') sendToParent({ type: 'removed', line: errorLine(end).trim() });
   logger.info('stopping', { because: typeof end === 'string' ? end : end.message });
-  const closed = await closeInTime(node, logger, settings.ephemeral ? EPHEMERAL_STOP_MS : STOP_TIMEOUT_MS);
+  const extraMs = Math.max(0, (settings.actionDrainTimeoutMs ?? 0) - DEFAULT_ACTION_DRAIN_MS);
+  const closed = await closeInTime(
+    node,
+    logger,
+    extraMs + (settings.ephemeral ? EPHEMERAL_STOP_MS : STOP_TIMEOUT_MS),
+  );
   logger.info('stopped');
   return closed ? ExitCode.done : ExitCode.failed;
 }

@@ -41,6 +41,7 @@ export function joinOptions(
     ...(discovery === undefined ? {} : { discovery, autoInit }),
     ...(voters === undefined ? {} : { voters }),
     ephemeral,
+    actionDrainTimeoutMs: settings.actionDrainTimeoutMs,
     preference,
     policy: settings.policy === 'none' ? null : autopilot(settings.autopilot),
     ...(cluster === null ? {} : { cluster }),

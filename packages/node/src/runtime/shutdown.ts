@@ -1,4 +1,5 @@
 import type { LeaveOptions } from '@smalti/raft';
+import { drainActions } from '@smalti/raft/internal';
 import type { AnyGroup } from '../machine/node-machine.ts';
 import type { Readiness } from './readiness.ts';
 
@@ -63,7 +64,10 @@ export class Shutdown {
   }
 
   async #close(): Promise<void> {
-    const { calls } = this.#node;
+    const { calls, group } = this.#node;
+    // Actions may call this member, so they end before it refuses calls.
+    const draining = group && drainActions(group);
+    if (draining !== null) await draining;
     if (calls !== null) calls.isClosing = true;
     this.#readiness.releaseCallers();
     await calls?.flush();

@@ -549,6 +549,13 @@ export const SETTINGS = {
     defaultText: '2000 for a defined machine, and 0 for a hand-written one',
     help: "How long a client's query of a custom state machine may run, such as 500ms; 0 means no limit. The node does nothing else meanwhile. A service ignores this, and limits a query like a command.",
   },
+  actionDrainTimeoutMs: {
+    flag: 'action-drain-timeout',
+    option: 'actionDrainTimeoutMs',
+    type: valueType(checks.duration(0, DAY_MS), 'ms', 'number | string'),
+    defaultText: '4000',
+    help: 'How long the leader of a service waits for its running actions before it stops or hands over, such as 30s. Give the process five seconds more to stop.',
+  },
   timing: {
     fileKey: 'timing',
     option: 'timing',

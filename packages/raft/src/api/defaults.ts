@@ -126,3 +126,13 @@ export function bootstrapDelayMs({ durable }: LogStore, { address, reachedWithin
   // In the worst case, a dialling peer waits for an answer, backs off, redials and then authenticates.
   return address === '' ? 0 : handshakeMs + redialMaxMs + 1_000;
 }
+
+/** With the rest of a shutdown, this wait fits into the ten seconds that Docker allows. */
+export const DEFAULT_ACTION_DRAIN_MS = 4_000;
+
+/** @throws SmaltiError `BAD_OPTION` */
+export function resolveActionDrainMs(option: string, value: unknown = DEFAULT_ACTION_DRAIN_MS): number {
+  if (typeof value === 'number' && value >= 0) return value;
+  const text = `option ${option} is ${String(value)}, but must be a number of milliseconds, at least 0`;
+  throw new SmaltiError('BAD_OPTION', text, { details: { option, value } });
+}

@@ -157,6 +157,8 @@ export interface JoinOptions<Command, Query, Result> {
    * responding, the autopilot soon replaces and removes it. The autopilot prefers other members as voters. Default false.
    */
   readonly ephemeral?: boolean;
+  /** How long the leader of a service waits for its running actions before it closes or hands over, in milliseconds. Default: 4,000. */
+  readonly actionDrainTimeoutMs?: number | undefined;
   /** The credential that this node sends with its request to join, for the leader's `checkJoiner`. */
   readonly ticket?: string;
   /**
@@ -564,7 +566,8 @@ export interface Group<Command, Query, Result> extends GroupHandle<Command, Quer
    * An ephemeral voter hands it to any caught-up learner, or else leaves the group with one voter fewer. The node waits for that change
    * while the group makes progress, for 60 times `electionMinMs` at most, and warns if it gives up as a voter.
    *
-   * A leader transfers leadership if another voter is ready, and waits at most `electionMinMs` for the transfer.
+   * A leader transfers leadership if another voter is ready, and waits at most `electionMinMs` for the transfer. The leader of a service
+   * first waits for its running actions, for up to `actionDrainTimeoutMs`.
    */
   close(): Promise<void>;
 }

@@ -69,7 +69,10 @@ export interface Members {
   remove(node: string, options?: ChangeOptions): Promise<Index>;
   /** Applies several changes atomically. The call resolves with the log index of the committed configuration. */
   change(changes: readonly MemberChange[], options?: ChangeOptions): Promise<Index>;
-  /** Transfers leadership to this voter, or to the best one available. Resolves when the new leader has taken over. */
+  /**
+   * Transfers leadership to this voter, or to the best one available. Resolves when the new leader has taken over. The leader of a service
+   * first [waits for its running actions](docs/reference/services.md#stops-and-handovers).
+   */
   transfer(to?: string, options?: AdminOperationOptions): Promise<void>;
   /**
    * Sets the number of voters that the group aims for. An even number is refused with `BAD_OPTION`. The autopilot promotes learners until

@@ -71,6 +71,14 @@ export interface GroupContext {
   readonly platform: Platform;
   readonly limits: GroupLimits;
   readonly consensus: Consensus;
+  /** Only a service has running actions, for which stops and handovers wait. */
+  readonly actionDrain?:
+    | {
+        readonly isDraining: boolean;
+        stop(): Promise<void> | null;
+        delaysHandover(mayWait: boolean): boolean;
+      }
+    | undefined;
   /** The last entry that was applied on this node. */
   applied(): Cursor;
   /** Returns the likely reason why calls wait on this node, such as a missing leader or a catch-up; null if none is known. */

@@ -59,6 +59,7 @@ export interface RuntimeOptions {
   /** The target number of voters for a group that has none, or null. */
   readonly voters: number | null;
   readonly ephemeral: boolean;
+  readonly actionDrainTimeoutMs: number;
   readonly ticket?: string | undefined;
   readonly checkJoiner?: ((id: PeerId, ticket: string) => Promise<void>) | undefined;
   readonly preference: Preference;

@@ -32,6 +32,7 @@ import type { SkipOptions, SkippedCommand } from '../api/skips.ts';
 import type { GroupStatus } from '../api/status.ts';
 import type { GroupTopics } from '../api/topics.ts';
 import { checkCallOptions, checkSignal, resolveImmediately, waitFor } from '../api/wait-for.ts';
+import { resolveActionDrainMs } from '../api/defaults.ts';
 import type { When } from '../api/when.ts';
 import { awaitCallback } from '../async/await-callback.ts';
 import { Handle } from '../calls/handle.ts';
@@ -47,6 +48,7 @@ const KNOWN_OUTCOME_CODES: ReadonlySet<ErrorCode> = new Set(['REJECTED', 'COMMAN
 interface GroupProbes {
   briefStatus(): BriefStatus;
   mayHaveProtocol1Member(): boolean;
+  readonly actionDrain: GroupRuntime['actionDrain'];
 }
 
 /** `openCollections` of the bundle may receive a group from another copy of this package. */
@@ -60,6 +62,15 @@ export function readBriefStatus(group: { status(): GroupStatus }): BriefStatus {
 /** Returns true unless every member is known to run a release after 0.1.0. It is true for a wrapper around a group. */
 export function mayHaveProtocol1Member(group: object): boolean {
   return probesByGroup.get(group)?.mayHaveProtocol1Member() ?? true;
+}
+
+/**
+ * Begins the stop of a service, as `ActionDrain.stop` describes. `group.close()` does so too, but a node must serve its actions' calls
+ * until they have ended.
+ */
+export function drainActions(group: object, timeoutMs?: number): Promise<void> | null {
+  const ms = timeoutMs === undefined ? undefined : resolveActionDrainMs('timeoutMs', timeoutMs);
+  return probesByGroup.get(group)?.actionDrain?.stop(ms) ?? null;
 }
 
 /** The key is the group's log, which a wrapper around the group passes on. */
@@ -88,6 +99,7 @@ export class GroupFacade<Command, Query, Result>
     super(runtime);
     this.#runtime = runtime;
     probesByGroup.set(this, {
+      actionDrain: runtime.actionDrain,
       briefStatus: () => collectBriefStatus(runtime),
       mayHaveProtocol1Member: () => runtime.presences.mayHaveProtocol1Member,
     });

@@ -69,6 +69,7 @@ import { Staleness } from '../status/staleness.ts';
 import { describeStall } from '../status/stall-detector.ts';
 import { ViewEvents } from '../status/view-events.ts';
 import { MemberTopics } from '../topics/member-topics.ts';
+import { ActionDrain } from './action-drain.ts';
 import type { GroupComponents, GroupOptions } from './components.ts';
 import { HelloExchange } from './hello-exchange.ts';
 import { MessageRouter } from './message-router.ts';
@@ -114,6 +115,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
   readonly proposals: Proposals;
   readonly rounds: Rounds;
   readonly serviceLeadership: ServiceLeadership | null;
+  readonly actionDrain: ActionDrain | undefined;
   readonly shutdown = new Shutdown(this);
   transportGroup: TransportGroup | null = null;
   replica: Replica | null = null;
@@ -166,6 +168,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
     const service = serviceOf(machine.inner);
     service?.attach(createServiceHost(this));
     this.service = service;
+    this.actionDrain = service && new ActionDrain(this, service);
     this.serviceLeadership = service === undefined ? null : new ServiceLeadership(this, service);
     const preparation =
       service === undefined

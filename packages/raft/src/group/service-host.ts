@@ -73,6 +73,7 @@ export class ServiceLeadership {
     this.#service.lead({
       signal,
       time: () => driver.groupTime,
+      isDraining: () => this.#group.actionDrain?.isDraining === true,
       openHandle: () => {
         const handle = idleHandles.pop() ?? new Handle(this.#group);
         return {

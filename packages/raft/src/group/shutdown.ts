@@ -58,9 +58,14 @@ export class Shutdown implements GroupShutdown {
         else checkpoints.store.close((later) => closeMachine(error ?? later));
       });
     };
-    if (health.isEnded) finish();
-    else this.#group.membership.departure.beforeClose(() => this.#stopLeading(finish));
-    this.#group.wake();
+    const depart = (): void => {
+      if (health.isEnded) finish();
+      else this.#group.membership.departure.beforeClose(() => this.#stopLeading(finish));
+      this.#group.wake();
+    };
+    const draining = this.#group.actionDrain?.stop();
+    if (draining) void draining.then(depart);
+    else depart();
     return this.#closePromise;
   }
 

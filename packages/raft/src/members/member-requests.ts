@@ -12,6 +12,10 @@ import type { ChangePlanner, PlannedRequest, Retirement } from './change-planner
 import type { DepartureAnswer, DepartureQueue } from './departure-queue.ts';
 import { decodeChange, encodeChange } from './member-codec.ts';
 
+type Context = Pick<
+  GroupContext,
+  'self' | 'platform' | 'consensus' | 'send' | 'wake' | 'offlineReason' | 'actionDrain'
+>;
 type RequestBody = Extract<GroupMessage, { type: 'member-request' }>;
 type ReplyBody = Extract<GroupMessage, { type: 'member-reply' }>;
 
@@ -50,6 +54,8 @@ interface PendingRequest {
   readonly id: number;
   readonly request: MemberRequest;
   readonly retryAfter: readonly string[];
+  /** Until this time, the leader of a service may delay the request for its running actions. */
+  readonly mayWaitUntil: number;
   /** Records the reason why the request has not succeeded yet. */
   readonly delayed: (why: string, reason: string) => void;
   /** The leader at the time of the request, or, if there was none, the first leader after the request. */
@@ -87,10 +93,7 @@ const MAX_IN_PROGRESS = 1_024;
  * repeated periodically until the leader confirms it or refuses it permanently.
  */
 export class MemberRequests {
-  readonly #context: Pick<
-    GroupContext,
-    'self' | 'platform' | 'consensus' | 'send' | 'wake' | 'offlineReason'
-  >;
+  readonly #context: Context;
   readonly #addressBook: MemberAddresses;
   readonly #planner: Pick<ChangePlanner, 'startRequestedChange' | 'successor'>;
   readonly #departures: DepartureQueue;
@@ -103,7 +106,7 @@ export class MemberRequests {
   #lastRequestId = 0;
 
   constructor(
-    context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'send' | 'wake' | 'offlineReason'>,
+    context: Context,
     everyMs: number,
     places: MemberAddresses,
     planner: Pick<ChangePlanner, 'startRequestedChange' | 'successor'>,
@@ -149,6 +152,7 @@ export class MemberRequests {
           id: this.#lastRequestId,
           request,
           firstLeader: null,
+          mayWaitUntil: clock.now() + timeoutMs / 2,
           retryAfter: options.retryAfter ?? [],
           delayed: (why, reason) => {
             last = why;
@@ -192,7 +196,7 @@ export class MemberRequests {
     }
     const request = this.#decodeRequest(body);
     if (this.#needsTicket(from, request)) void this.#serveIfAdmitted(from, body, request);
-    else this.#serve(from, body.id, request);
+    else this.#serve(from, body.id, request, body.mayWait);
   }
 
   /** A member needs no ticket, so an expired ticket never affects a member. */
@@ -316,15 +320,18 @@ export class MemberRequests {
       asked.settle(null, 0 as Index);
       return;
     }
+    const mayWait =
+      this.#context.actionDrain !== undefined && this.#context.platform.clock.now() < asked.mayWaitUntil;
     if (this.#context.consensus.leads) {
       if (!this.#inProgress.some((begun) => begun.from === null && begun.id === id))
-        this.#serve(null, id, request);
+        this.#serve(null, id, request, mayWait);
       return;
     }
     const ticket = addedIds(request).length > 0 ? { ticket: this.#ticketOptions.ticket } : {};
     for (const to of this.#whomToAsk(asked)) {
       const sent = this.#addressBook.isOlder(to) ? downgradeRequest(request, this.#context.self) : request;
-      if (sent !== null) this.#context.send(to, { ...encodeRequest(id, sent), ...ticket });
+      if (sent !== null)
+        this.#context.send(to, { ...encodeRequest(id, sent), ...ticket, ...(mayWait && { mayWait }) });
       else if (to === this.#context.consensus.leader) {
         const text = `the leader, ${memberId(to)}, runs release 0.2.0 or older: upgrade it first`;
         this.#settlePending(id, 'older-member', text, 0 as Index);
@@ -357,13 +364,35 @@ export class MemberRequests {
     return now !== asked.firstLeader;
   }
 
-  #serve(from: MemberKey | null, id: number, request: MemberRequest): void {
+  #serve(from: MemberKey | null, id: number, request: MemberRequest, mayWait = false): void {
     if (this.#inProgress.some((begun) => begun.from === from && begun.id === id)) return;
     const key = from ?? this.#context.self;
-    if (request.type === 'retire') this.#concludeDepartures(this.#departures.add({ ...request, key, id }));
+    const { actionDrain } = this.#context;
+    if (actionDrain && this.#endsLeadership(key, request) && actionDrain.delaysHandover(mayWait))
+      this.#reply(from, id, 'transferring', 'the leader is waiting for its running actions', 0 as Index);
+    else if (request.type === 'retire')
+      this.#concludeDepartures(this.#departures.add({ ...request, key, id }));
     else if (request.type === 'transfer')
       this.#replyOrAwaitCommit(from, id, request, this.#transferLeadership(request.to));
     else this.#replyOrAwaitCommit(from, id, request, this.#planner.startRequestedChange(key, request));
+  }
+
+  /** Returns true if the request takes this leader's vote, or transfers its leadership to a voter that responds. */
+  #endsLeadership(from: MemberKey, request: MemberRequest): boolean {
+    const { self, consensus } = this.#context;
+    if (!consensus.leads) return false;
+    if (request.type === 'retire') return from === self;
+    if (request.type === 'change')
+      return request.changes.some(
+        (each) => (each.type === 'remove' || each.type === 'demote') && isKeyOrIdOf(self, each.node),
+      );
+    if (request.type !== 'transfer') return false;
+    return consensus.configuration.voters
+      .map(keyOf)
+      .some(
+        (key) =>
+          key !== self && isKeyOrIdOf(key, request.to ?? key) && consensus.view?.peerOf(key)?.responsive,
+      );
   }
 
   #concludeDepartures(answers: readonly DepartureAnswer[]): void {

@@ -37,6 +37,7 @@ const JOIN_OPTIONS: OptionNames<AnyJoinOptions> = {
   autoInit: true,
   voters: true,
   ephemeral: true,
+  actionDrainTimeoutMs: true,
   ticket: true,
   checkJoiner: true,
   preference: true,

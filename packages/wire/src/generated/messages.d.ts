@@ -1786,6 +1786,9 @@ export namespace smalti {
                 /** MemberRequest ticket. */
                 ticket: string;
 
+                /** MemberRequest mayWait. */
+                mayWait: boolean;
+
                 /**
                  * Creates a new MemberRequest instance using the specified properties.
                  * @param [properties] Properties to set
@@ -1853,6 +1856,9 @@ export namespace smalti {
 
                     /** MemberRequest ticket */
                     ticket?: (string|null);
+
+                    /** MemberRequest mayWait */
+                    mayWait?: (boolean|null);
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

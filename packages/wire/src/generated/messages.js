@@ -2587,6 +2587,7 @@ export const smalti = $root.smalti = (() => {
                 MemberRequest.prototype.targetVoters = 0;
                 MemberRequest.prototype.checkReserve = false;
                 MemberRequest.prototype.ticket = "";
+                MemberRequest.prototype.mayWait = false;
 
                 MemberRequest.create = function(properties) {
                     return new MemberRequest(properties);
@@ -2624,6 +2625,8 @@ export const smalti = $root.smalti = (() => {
                         writer.uint32(88).bool(message.checkReserve);
                     if (message.ticket != null && $Object.hasOwnProperty.call(message, "ticket") && message.ticket !== "")
                         writer.uint32(98).string(message.ticket);
+                    if (message.mayWait != null && $Object.hasOwnProperty.call(message, "mayWait") && message.mayWait !== false)
+                        writer.uint32(104).bool(message.mayWait);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -2762,6 +2765,15 @@ export const smalti = $root.smalti = (() => {
                                     message.ticket = value;
                                 else
                                     delete message.ticket;
+                                continue;
+                            }
+                        case 13: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.mayWait = value;
+                                else
+                                    delete message.mayWait;
                                 continue;
                             }
                         }

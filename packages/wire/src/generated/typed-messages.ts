@@ -253,6 +253,7 @@ export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: No
         targetVoters: raw.targetVoters || undefined,
         checkReserve: raw.checkReserve || undefined,
         ticket: raw.ticket || undefined,
+        mayWait: raw.mayWait || undefined,
       };
     }
     case 'memberReply': {
@@ -658,6 +659,8 @@ export interface MemberRequest {
   readonly checkReserve?: boolean | undefined;
   /** The sender's ticket, for a leader that requires one of a node that asks to be added. */
   readonly ticket?: string | undefined;
+  /** True if the sender has time for the leader of a service to await its running actions before it gives up leading. */
+  readonly mayWait?: boolean | undefined;
 }
 
 export interface MemberChange {

@@ -78,6 +78,10 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   'used only by a closing ephemeral voter, which the deployment scenarios test': ['raft/change-planner'],
   'used only to close a refused plugin, before a node starts': ['raft/factories'],
   'reached only after more elections than a run has': ['raft/ancestry-in-log', 'raft/ancestry-keeper'],
+  'concerns only the actions of a service, which no run of the core has': [
+    'raft/action-drain',
+    'raft/defaults:DEFAULT_ACTION_DRAIN_MS',
+  ],
   'a rule of calendar time, which has its own tests': ['raft/calendar'],
   'an assumption about the rates of clocks, which bounds no resource': ['raft/group-time:MAX_DRIFT'],
   'a fraction of a sampled limit, or of the election timeouts': [
