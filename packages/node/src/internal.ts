@@ -106,6 +106,7 @@ export {
   usesKeyspace,
 } from './service/node-service.ts';
 export { whyNotServing } from './service/serving.ts';
+export { readTaskHold } from './service/task-hold.ts';
 export { VERSION } from './service/version.ts';
 export { adminToken, parseTokenArgument } from './settings/admin-token.ts';
 export { type ClientTls, clientTls, tlsFiles } from './settings/certificates.ts';

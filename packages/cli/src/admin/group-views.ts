@@ -1,7 +1,9 @@
 import { BACKUPS_FAIL } from '@smalti/node/internal';
+import type { TaskHold } from '@smalti/node/view';
 import { asList, type Body, type NodeAnswer } from '../requests/http-request.ts';
 import { cell, NONE, showBytes, table, timeCell } from '../terminal/format.ts';
 import { showBackupStatus } from './backup-status.ts';
+import { showTaskHold } from './job-views.ts';
 import { isReachable, memberWarnings } from './member-warnings.ts';
 
 /** Formats the members as the queried node sees them. */
@@ -54,12 +56,17 @@ export function showStatuses(answers: readonly (readonly [string, NodeAnswer])[]
   const head = ['NODE', 'HTTP', 'ROLE', 'VOTES', 'LEADER', 'TERM', 'COMMITTED', 'APPLIED', 'STATE'];
   const bodies = answers.flatMap(([, answer]) => (answer.ok ? [answer.body] : []));
   const best = bestInformedStatus(bodies);
+  // A leader of release 0.6.0 reports no hold.
+  const hold = bestInformedStatus(bodies.filter((body) => 'taskHold' in body))?.taskHold as
+    | TaskHold
+    | undefined;
   return (
     table(head, rows) +
     showResources(bodies) +
     showBackupStatus(bodies) +
     bodies.map(showProcessWarning).join('') +
-    (best === undefined ? '' : memberWarnings(best))
+    (best === undefined ? '' : memberWarnings(best)) +
+    showTaskHold(hold)
   );
 }
 

@@ -13,6 +13,7 @@ import type {
   ScheduleFacts,
   ScheduleListing,
   StoredScheduleListing,
+  TaskHold,
   TaskListing,
 } from '@smalti/node/view';
 import type { ChangeCommand, ListCommand } from '../settings/job-command.ts';
@@ -79,6 +80,14 @@ export function showChange(command: ChangeCommand, { changed, done, id }: JobsCh
       return `${queue} ${changed === 0 ? 'was already' : 'is now'} active`;
     case 'retry-task':
       return `retried task ${command.key}`;
+    case 'run-task':
+      return `task ${command.key} is due now`;
+    case 'cancel-task':
+      return `cancelled task ${command.key}`;
+    case 'hold-tasks':
+      return 'tasks are held until smalti release-tasks; running actions finish';
+    case 'release-tasks':
+      return 'tasks are released';
     case 'delete-queue':
       return `deleted ${queue}`;
     case 'drain-queue':
@@ -305,7 +314,7 @@ function formatOutcome({ outcome, count, isAtLeast }: RunSummary): string {
   return count > 1 ? `${outcome} ${count}${isAtLeast ? '+' : ''} times` : outcome;
 }
 
-function showTasks({ tasks }: TaskListing, selected: string | null): string {
+function showTasks({ tasks, taskHold }: TaskListing, selected: string | null): string {
   const rows = tasks.map(({ key, name, state, dueAt, attempts, error }) => [
     key,
     name,
@@ -315,7 +324,16 @@ function showTasks({ tasks }: TaskListing, selected: string | null): string {
     error ?? NONE,
   ]);
   const subject = selected === null ? 'tasks' : `${selected} tasks`;
-  return formatTable(subject, ['KEY', 'NAME', 'STATE', 'DUE', 'ATTEMPTS', 'ERROR'], rows);
+  return (
+    formatTable(subject, ['KEY', 'NAME', 'STATE', 'DUE', 'ATTEMPTS', 'ERROR'], rows) + showTaskHold(taskHold)
+  );
+}
+
+/** Returns an empty string if there is no hold. */
+export function showTaskHold(hold: TaskHold | null = null): string {
+  if (hold === null) return '';
+  const warnings = hold.warnings.map((warning) => `warning: ${printable(warning)}\n`);
+  return `\ntasks have been held since ${timeCell(hold.since)}: smalti release-tasks lets them run\n${warnings.join('')}`;
 }
 
 function showLocks({ locks, time }: LockListing): string {

@@ -2,18 +2,21 @@ import { asList, type NodeAnswer, sendRequest } from '../requests/http-request.t
 import { failureLine, printFailure } from '../requests/print-failure.ts';
 import type { AdminSettings, GroupCommand } from '../settings/admin-settings.ts';
 import { isJobCommand } from '../settings/job-command.ts';
+import { isServiceCommand } from '../settings/service-command.ts';
 import { jsonText } from '../terminal/format.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
 import { buildRequest } from './group-requests.ts';
 import { bestInformedStatus, showAudit, showMembers, showStatuses } from './group-views.ts';
 import { fetchQueueWarnings, showQueueWarnings } from './queue-warnings.ts';
 import { runJobCommand } from './run-job-command.ts';
+import { runServiceCommand } from './run-service-command.ts';
 import { sendToAny } from './send-to-any.ts';
 
 /** Runs an operator's command against a running group, and prints the outcome. Returns the exit code. */
 export async function runAdmin(settings: AdminSettings, output: Output): Promise<number> {
   const { command } = settings;
   if (isJobCommand(command)) return runJobCommand(command, settings, output);
+  if (isServiceCommand(command)) return runServiceCommand(command, settings, output);
   if (command.name === 'status') return queryAllNodes(command, settings, output, showStatuses);
   if (command.name === 'audit') return queryAllNodes(command, settings, output, showAudit);
   const answer = await sendToAny(settings, buildRequest(command, settings));

@@ -16,7 +16,7 @@ import { ExitCode, type Output } from '../terminal/output.ts';
 import { type MeasuredQueue, showChange, showListing } from './job-views.ts';
 import { sendToAny } from './send-to-any.ts';
 
-const MAX_ROWS_PER_REQUEST = 100;
+export const MAX_ROWS_PER_REQUEST = 100;
 
 class RequestFailed extends Error {
   readonly failure: Failure;
@@ -132,9 +132,10 @@ async function change(command: ChangeCommand, settings: AdminSettings, output: O
     timeout: settings.timeoutMs,
   });
   const path = `${buildPath(command)}?${query}`;
-  const isAdditive = command.name === 'run-schedule' || command.name === 'retry-task';
+  const isAdditive = command.name === 'run-schedule' || 'key' in command;
   const answer = (await send(settings, { method: 'POST', path, isAdditive })) as unknown as JobsChanged;
   output.out(settings.json ? jsonText(answer) : `${printable(showChange(command, answer))}\n`);
+  for (const warning of answer.warnings ?? []) output.error(`warning: ${printable(warning)}\n`);
   const isComplete = answer.done && (!('ids' in command) || answer.changed >= new Set(command.ids).size);
   return isComplete ? ExitCode.done : ExitCode.failed;
 }
@@ -147,7 +148,7 @@ function buildPath(command: ChangeCommand): string {
 }
 
 /** `URLSearchParams` would write a space as `+`, which the node reads as a plus sign. */
-function encodeQuery(parameters: Readonly<Record<string, string | number | null>>): string {
+export function encodeQuery(parameters: Readonly<Record<string, string | number | null>>): string {
   return Object.entries(parameters)
     .flatMap(([name, value]) => (value === null ? [] : [`${name}=${encodeURIComponent(value)}`]))
     .join('&');

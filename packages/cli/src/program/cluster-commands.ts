@@ -2,6 +2,7 @@ import { checks, type Flags } from '@smalti/node/internal';
 import type { Command } from 'commander';
 import type { AdminCommand } from '../settings/admin-settings.ts';
 import { DEFAULT_JOB_LIMIT, DEFAULT_LIST_LIMIT } from '../settings/job-command.ts';
+import { DEFAULT_ROW_LIMIT } from '../settings/service-command.ts';
 
 type RunAdminCommand = (name: AdminCommand['name'], words: readonly string[], flags: Flags) => Promise<void>;
 
@@ -27,7 +28,7 @@ export function addAdminCommands(program: Command, run: RunAdminCommand): void {
   change(
     'audit',
     '',
-    'Show the audit log: membership changes, leadership transfers, skips, restores, recoveries and changes to queues.',
+    'Show the audit log: membership changes, leadership transfers, skips, restores, recoveries, changes to queues and tasks, and calls of a service.',
   );
   forced(
     'add',
@@ -121,6 +122,24 @@ export function addAdminCommands(program: Command, run: RunAdminCommand): void {
     'failed lists only the tasks that get no further attempt',
   );
   change('retry-task', ' <key>', 'Run a failed task of a service again.');
+  change('run-task', ' <key>', 'Run a task of a service now, instead of at its due time.');
+  change('cancel-task', ' <key>', 'Delete a task of a service, or skip one occurrence of a repeating task.');
+  change('hold-tasks', '', 'Keep all tasks of a service from starting. Running actions finish.');
+  change('release-tasks', '', 'End the hold on tasks. Overdue tasks start at once.');
+  list(
+    'rows',
+    ' [map]',
+    "List the rows of a service's map, or its maps, commands and queries.",
+    DEFAULT_ROW_LIMIT,
+  )
+    .option('--prefix <text>', 'list only the keys that start with this text')
+    .option('--after <key>', 'start after this key');
+  for (const kind of ['command', 'query'] as const)
+    change(
+      kind,
+      ' <name> [input]',
+      `Call any ${kind} of a service, without a caller. The input is JSON, or - for standard input.`,
+    );
 }
 
 /** Returns a parser for a flag that may be repeated. */

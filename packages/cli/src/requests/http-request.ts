@@ -9,7 +9,9 @@ import type { ClientTls } from '@smalti/node/internal';
 export interface AdminRequest {
   readonly method: 'GET' | 'POST' | 'DELETE';
   readonly path: string;
-  readonly body: string | null;
+  readonly body: string | Uint8Array | null;
+  /** True if the request may change something. By default, any method but `GET` may. */
+  readonly isChange?: boolean;
   /** True for a read-only request that still needs the admin token. */
   readonly isForOperator?: boolean;
   /**
@@ -42,6 +44,8 @@ export interface Failure {
   readonly outcome: 'not-applied' | 'unknown' | null;
   /** A machine-readable reason, if the group refused the request. */
   readonly reason: string | null;
+  /** The issues that a schema has found in the input of a call. */
+  readonly issues?: unknown;
 }
 
 /** The client waits this much longer than the node's own timeout. */
@@ -58,12 +62,11 @@ export interface Credentials {
 /** Sends one request to one node, without retries. Never throws. */
 export function sendRequest(
   address: string,
-  { method, path, body, isForOperator = false, checkWith }: AdminRequest,
+  { method, path, body, isChange = method !== 'GET', isForOperator = false, checkWith }: AdminRequest,
   credentials: Credentials,
   timeoutMs: number,
   cancel?: AbortSignal,
 ): Promise<NodeAnswer> {
-  const isChange = method !== 'GET';
   const { tls = null } = credentials;
   return new Promise((resolve) => {
     let connected = false;
@@ -164,12 +167,13 @@ export function parseResponse(address: string, status: number, text: string, isC
     );
   }
   if (status === 200) return { ok: true, body };
-  const { code, message, outcome, reason } = body;
+  const { code, message, outcome, reason, issues } = body;
   const failure = {
     code: String(code),
     message: `${address}: ${String(message)}`,
     outcome: outcome === 'unknown' || outcome === 'not-applied' ? outcome : null,
     reason: typeof reason === 'string' ? reason : null,
+    ...(issues === undefined ? {} : { issues }),
   } as const;
   return { ok: false, failure };
 }

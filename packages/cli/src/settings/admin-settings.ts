@@ -16,9 +16,10 @@ import {
 import { START_DATA_DIR } from '../local-cluster/layout.ts';
 import { createdNodes } from '../local-cluster/marker.ts';
 import { isJobCommandName, type JobCommand, parseJobCommand } from './job-command.ts';
+import { isServiceCommandName, parseServiceCommand, type ServiceCommand } from './service-command.ts';
 
 /** An operator's command and its arguments. */
-export type AdminCommand = GroupCommand | JobCommand;
+export type AdminCommand = GroupCommand | JobCommand | ServiceCommand;
 
 /** A command on the group and its members. */
 export type GroupCommand =
@@ -65,11 +66,8 @@ export function adminSettings(
   words: readonly string[],
   flags: Flags,
 ): AdminSettings {
-  const command = isJobCommandName(name)
-    ? parseJobCommand(name, words, flags)
-    : parseGroupCommand(name, words, flags);
   return {
-    command,
+    command: parseCommand(name, words, flags),
     ...accessSettings(flags),
     started: flags.http === undefined ? createdNodes().map(({ id }) => id) : [],
     force: readFlag(flags, 'force', checks.flag, false),
@@ -107,6 +105,12 @@ export function accessSettings(flags: Flags): Pick<AdminSettings, 'http' | 'toke
     ),
     tls: clientTls(flags),
   };
+}
+
+function parseCommand(name: AdminCommand['name'], words: readonly string[], flags: Flags): AdminCommand {
+  if (isJobCommandName(name)) return parseJobCommand(name, words, flags);
+  if (isServiceCommandName(name)) return parseServiceCommand(name, words, flags);
+  return parseGroupCommand(name, words, flags);
 }
 
 function parseGroupCommand(name: GroupCommand['name'], words: readonly string[], flags: Flags): GroupCommand {

@@ -15,7 +15,8 @@ export type ListCommand = { readonly limit: number } & (
 
 /** A command that changes a queue, its jobs, a schedule or a task. */
 export type ChangeCommand =
-  | { readonly name: 'retry-task'; readonly key: string; readonly queue: null }
+  | { readonly name: 'hold-tasks' | 'release-tasks'; readonly queue: null }
+  | { readonly name: 'retry-task' | 'run-task' | 'cancel-task'; readonly key: string; readonly queue: null }
   | { readonly name: 'resume-queue' | 'drain-queue' | 'delete-queue'; readonly queue: string }
   /** Without `forMs`, the queue is paused until it is resumed. */
   | { readonly name: 'pause-queue'; readonly queue: string; readonly forMs: number | null }
@@ -55,11 +56,15 @@ const JOB_COMMAND_NAMES: readonly string[] = [
   'delete-schedule',
   'tasks',
   'retry-task',
+  'run-task',
+  'cancel-task',
+  'hold-tasks',
+  'release-tasks',
 ] satisfies JobCommand['name'][];
 
 export const DEFAULT_JOB_LIMIT = 20;
 export const DEFAULT_LIST_LIMIT = 1_000;
-const MAX_LIST_LIMIT = 100_000;
+export const MAX_LIST_LIMIT = 100_000;
 const MAX_SAMPLE_MS = 60_000;
 
 export function isJobCommandName(name: string): name is JobCommand['name'] {
@@ -90,7 +95,12 @@ export function parseJobCommand(
       return { name, limit, batch: words[0] ?? null };
     case 'tasks':
       return { name, limit, state };
+    case 'hold-tasks':
+    case 'release-tasks':
+      return { name, queue: null };
     case 'retry-task':
+    case 'run-task':
+    case 'cancel-task':
       return { name, key: first, queue: null };
     case 'locks':
       return { name, limit };

@@ -59,8 +59,11 @@ export function showDuration(ms: number): string {
 /** Formats a table with aligned columns, separated by two spaces. */
 export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const lines = [head, ...rows];
+  // The last column is not padded, because it can hold very long values.
   const widths = head.map((_, column) =>
-    lines.reduce((width, line) => Math.max(width, (line[column] ?? '').length), 0),
+    column === head.length - 1
+      ? 0
+      : lines.reduce((width, line) => Math.max(width, (line[column] ?? '').length), 0),
   );
   return lines
     .map((line) =>

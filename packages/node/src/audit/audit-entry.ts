@@ -4,7 +4,7 @@ export interface AuditEntry {
   readonly time: number;
   /** The node that received the request. */
   readonly node: string;
-  readonly order: 'members' | 'transfer' | 'skip' | 'restore' | 'recover' | 'jobs';
+  readonly order: 'members' | 'transfer' | 'skip' | 'restore' | 'recover' | 'jobs' | 'calls';
   /** A description of the operation, such as `remove n3`. */
   readonly detail: string;
   /** Identifies the requester. */
@@ -23,6 +23,7 @@ const OPERATIONS: readonly unknown[] = [
   'restore',
   'recover',
   'jobs',
+  'calls',
 ] satisfies AuditEntry['order'][];
 
 /** Texts are truncated to this length, which fits the reason given for skipping a log entry (at most 1,024 bytes). */

@@ -7,7 +7,7 @@ import { NODE_FILES } from '../data-directory/layout.ts';
 import { replaceFile } from '../data-directory/replace-file.ts';
 import { type AuditEntry, type AuditOrder, parseAuditEntry, truncateEntry } from './audit-entry.ts';
 
-/** The maximum number of entries. Beyond it, the oldest are dropped. */
+/** The maximum number of entries in each file. Beyond it, the oldest are dropped. */
 const MAX_AUDIT_ENTRIES = 500;
 /** A file with `MAX_AUDIT_ENTRIES` entries cannot exceed this size, in bytes. */
 const MAX_FILE_BYTES = 16 * 1024 * 1024;
@@ -22,21 +22,21 @@ export interface AuditDeps {
 }
 
 /**
- * A record of a node's admin operations, kept in memory and in a file. The file is written in the background, so no caller waits for it.
+ * A record of a node's admin operations, kept in memory and in two files. They are written in the background, so no caller waits for them.
  * A full disk loses entries only if the node stops before space is freed.
  */
 export class AuditLog {
-  readonly #file: string;
+  readonly #directory: string;
   readonly #nodeId: string;
   readonly #deps: AuditDeps;
   #entries: readonly AuditEntry[];
-  #isSaved = true;
+  readonly #unsavedFiles = new Set<string>();
   #pendingSave: Promise<void> | null = null;
   #hasWarned = false;
   #isClosed = false;
 
   private constructor(directory: string, node: string, deps: AuditDeps, entries: readonly AuditEntry[]) {
-    this.#file = join(directory, NODE_FILES.audit);
+    this.#directory = directory;
     this.#nodeId = node;
     this.#deps = deps;
     this.#entries = entries;
@@ -55,10 +55,12 @@ export class AuditLog {
   record(order: AuditOrder): AuditEntry {
     const { clock, logger } = this.#deps;
     const entry = truncateEntry({ time: clock.wallNow(), node: this.#nodeId, ...order });
-    this.#entries = [...this.#entries, entry].slice(-MAX_AUDIT_ENTRIES);
+    const file = fileOf(entry);
+    const evicted = this.#entriesIn(file).at(-MAX_AUDIT_ENTRIES);
+    this.#entries = [...this.#entries.filter((each) => each !== evicted), entry];
     const { time: _, node: __, ...facts } = entry;
     logger.info(`audit: ${entry.detail}`, { audit: true, ...facts });
-    this.#isSaved = false;
+    this.#unsavedFiles.add(file);
     this.#save();
     return entry;
   }
@@ -67,7 +69,7 @@ export class AuditLog {
   async close(): Promise<void> {
     this.#isClosed = true;
     // Retry a failed write: the disk may have space now.
-    if (!this.#isSaved) this.#save();
+    this.#save();
     const saving = this.#pendingSave;
     if (saving === null) return;
     await new Promise<void>((resolve) => {
@@ -81,29 +83,36 @@ export class AuditLog {
 
   /** Entries that arrive during a write are batched into the next write. */
   #save(): void {
-    this.#pendingSave ??= this.#write();
+    if (this.#unsavedFiles.size > 0) this.#pendingSave ??= this.#write();
   }
 
   async #write(): Promise<void> {
-    try {
-      while (!this.#isSaved) {
-        this.#isSaved = true;
-        await replaceFile(this.#file, this.#entries.map((entry) => `${JSON.stringify(entry)}\n`).join(''));
+    // The loop also visits a file that is added again while it is being written.
+    for (const file of this.#unsavedFiles) {
+      this.#unsavedFiles.delete(file);
+      const path = join(this.#directory, file);
+      const lines = this.#entriesIn(file).map((entry) => `${JSON.stringify(entry)}\n`);
+      try {
+        await replaceFile(path, lines.join(''));
         this.#hasWarned = false;
+      } catch (error) {
+        this.#unsavedFiles.add(file);
+        this.#onWriteError(path, error);
+        break;
       }
-    } catch (error) {
-      this.#isSaved = false;
-      this.#onWriteError(error);
-    } finally {
-      this.#pendingSave = null;
     }
+    this.#pendingSave = null;
   }
 
-  #onWriteError(error: unknown): void {
+  #entriesIn(file: string): AuditEntry[] {
+    return this.#entries.filter((entry) => fileOf(entry) === file);
+  }
+
+  #onWriteError(path: string, error: unknown): void {
     const { clock, logger } = this.#deps;
     if (!this.#hasWarned) {
       const { code = String(error) } = error as NodeJS.ErrnoException;
-      logger.warn(`cannot write ${this.#file} (${code}); the write will be retried`, { code });
+      logger.warn(`cannot write ${path} (${code}); the write will be retried`, { code });
     }
     this.#hasWarned = true;
     if (this.#isClosed) return;
@@ -113,9 +122,17 @@ export class AuditLog {
   }
 }
 
-/** Returns the readable entries of the audit file in a node's directory, without modifying anything. */
+/** Returns the readable entries of the audit files in a node's directory, without modifying anything. */
 export async function readAudit(directory: string): Promise<readonly AuditEntry[]> {
-  const file = join(directory, NODE_FILES.audit);
+  const files = [NODE_FILES.audit, NODE_FILES.callAudit].map((file) => readEntries(join(directory, file)));
+  return (await Promise.all(files)).flat().sort((a, b) => a.time - b.time);
+}
+
+function fileOf({ order }: AuditEntry): string {
+  return order === 'calls' ? NODE_FILES.callAudit : NODE_FILES.audit;
+}
+
+async function readEntries(file: string): Promise<AuditEntry[]> {
   try {
     const found = await stat(file);
     if (!found.isFile() || found.size > MAX_FILE_BYTES) return [];

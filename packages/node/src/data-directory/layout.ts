@@ -19,6 +19,8 @@ export const NODE_FILES = {
   lastStart: 'last-open',
   /** The audit log has one JSON entry per line, oldest first. */
   audit: 'audit.jsonl',
+  /** Operators' calls of a service have an audit file of their own, so that they evict no other entry. */
+  callAudit: 'audit-calls.jsonl',
   archiveMemory: 'archive.json',
   /** `smalti restore` and `smalti recover` leave this file: `{"cluster":"ID","joined":["n2"]}`. */
   restored: 'restored',

@@ -9,6 +9,7 @@ import { NAMED_MASTER_MESSAGE } from '../peer-queries/named-master.ts';
 import { PING, RoundTrips } from '../peer-queries/round-trips.ts';
 import { WORKERS_REQUEST, workerCountsOf } from '../peer-queries/worker-counts.ts';
 import type { KvGroup, KvOverview, NodeService } from '../service/node-service.ts';
+import { readTaskHold } from '../service/task-hold.ts';
 import { byName } from '../view/natural-order.ts';
 import { type ClusterView, type MemberView, type NodeReport, REPORT } from '../view/view.ts';
 import { describeAdminOperation } from './event-descriptions.ts';
@@ -68,9 +69,9 @@ export class ClusterOverview implements KvOverview {
     this.#components?.events.onGroupEvent(event);
   }
 
-  /** Records an admin operation that this node received. */
+  /** Records an admin operation that this node received. Calls of a service are left out, because they would displace the other events. */
   ordered(entry: AuditEntry): void {
-    this.#components?.events.record(describeAdminOperation(entry));
+    if (entry.order !== 'calls') this.#components?.events.record(describeAdminOperation(entry));
   }
 
   look(): Promise<string> | null {
@@ -154,6 +155,7 @@ function clusterView(service: NodeService, status: Status, reports: Reports): Cl
       : {
           machine: { name: service.machine.descriptor.name, version: status.machineVersion.inForce },
           isService: serviceOf(service.machine) !== undefined,
+          taskHold: readTaskHold(service),
         }),
     backups: backupReport(
       leader,

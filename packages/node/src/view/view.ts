@@ -3,6 +3,8 @@
  * new fields must be optional, and a change of meaning needs a new {@link REPORT}.
  */
 
+import type { TaskHold } from './work-view.ts';
+
 export type * from './work-view.ts';
 
 /** Everything that the dashboard shows about a cluster, as one node sees it. */
@@ -21,6 +23,7 @@ export interface ClusterView {
   readonly machine?: { readonly name: string; readonly version: number };
   /** True if that machine is a service from `defineService`. */
   readonly isService?: boolean;
+  readonly taskHold?: TaskHold | null;
   /** Null or absent if no node is known to have an archive. */
   readonly backups?: BackupReport | null;
   /** Null unless `smalti start` runs this node. */

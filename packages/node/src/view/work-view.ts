@@ -117,6 +117,8 @@ export interface JobsChanged {
   readonly done: boolean;
   /** The job that running a schedule has added. */
   readonly id?: string;
+  /** The warnings of a hold on tasks. */
+  readonly warnings?: readonly string[];
 }
 
 /** A run of a schedule that has ended, or consecutive occurrences that got no job. */
@@ -185,6 +187,7 @@ export interface LockListing extends Listing {
 }
 
 export interface TaskListing extends Listing {
+  readonly taskHold?: TaskHold | null;
   readonly tasks: readonly {
     readonly key: string;
     /** The exact key, percent-encoded for a URL. */
@@ -196,5 +199,30 @@ export interface TaskListing extends Listing {
     readonly dueAt: number;
     readonly attempts: number;
     readonly error: string | null;
+  }[];
+}
+
+/** While a service has this hold, none of its tasks starts. */
+export interface TaskHold {
+  /** The group time at which the hold was set. */
+  readonly since: number;
+  /** Each warning names a member that may ignore the hold. */
+  readonly warnings: readonly string[];
+}
+
+/** The maps of a service, including those that its code no longer declares, and the names of its handlers. */
+export interface ServiceOutline {
+  readonly maps: readonly { readonly name: string; readonly keys: number }[];
+  readonly commands: readonly string[];
+  readonly queries: readonly string[];
+}
+
+export interface RowListing extends Listing {
+  readonly rows: readonly {
+    readonly key: string;
+    /** The exact key, percent-encoded for a URL. */
+    readonly encodedKey: string;
+    /** The value has the tags of a dump. */
+    readonly value: unknown;
   }[];
 }

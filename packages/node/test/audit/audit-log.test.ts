@@ -56,6 +56,16 @@ describe('the audit log of a node', () => {
     expect(await readAudit(directory)).toEqual(audit.entries);
   });
 
+  it('keeps calls in their own file, where they evict no other record', async () => {
+    const audit = await AuditLog.open(directory, 'n1', deps);
+    const kept = audit.record(removal);
+    for (let i = 0; i < 600; i++) audit.record({ ...removal, order: 'calls', detail: `command c${i}` });
+    await audit.close();
+    expect(audit.entries.slice(0, 2)).toMatchObject([kept, { detail: 'command c100' }]);
+    expect(await readAudit(directory)).toEqual(audit.entries);
+    expect(JSON.parse(readFileSync(join(directory, NODE_FILES.audit), 'utf8'))).toEqual(kept);
+  });
+
   it('reads the valid records of a file that was edited', async () => {
     const audit = await AuditLog.open(directory, 'n1', deps);
     audit.record(removal);

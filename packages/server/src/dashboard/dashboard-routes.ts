@@ -4,6 +4,7 @@ import {
   type KvDemoMode,
   type KvService,
   type NodeService,
+  readTaskHold,
   timeOf,
   usesKeyspace,
 } from '@smalti/node/internal';
@@ -53,10 +54,8 @@ export function dashboardRoutes(service: NodeService, access: Access, token: str
   app.get('/page/service', guardListings(access, token), async (context) => {
     const hooks = requireService(service);
     const time = (await awaitGroup(service)).time ?? Date.now();
-    return sendJson(
-      context,
-      JSON.stringify({ time, online: service.online, ...hooks.stats(MAX_FAILED_TASKS) }),
-    );
+    const facts = { ...hooks.stats(MAX_FAILED_TASKS), ...hooks.describe(), taskHold: readTaskHold(service) };
+    return sendJson(context, JSON.stringify({ time, online: service.online, ...facts }));
   });
 
   app.post('/page/nodes/:node/:fault', (context) => {

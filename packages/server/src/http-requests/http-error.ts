@@ -33,6 +33,8 @@ export class HttpError extends Error {
   readonly reason: string | null;
   /** The suggested delay before a retry, in milliseconds, or null if it is unknown. */
   readonly retryAfterMs: number | null;
+  /** The issues that a schema has found in the input of a call, or undefined. */
+  readonly issues: unknown;
 
   constructor(
     status: ContentfulStatusCode,
@@ -41,12 +43,14 @@ export class HttpError extends Error {
     outcome: Outcome = 'none',
     retryAfterMs: number | null = null,
     reason: string | null = null,
+    issues?: unknown,
   ) {
     super(message);
     this.status = status;
     this.code = code;
     this.outcome = outcome;
     this.reason = reason;
+    this.issues = issues;
     this.retryAfterMs = retryAfterMs;
   }
 }
@@ -95,13 +99,14 @@ export function toHttpError(error: unknown): HttpError {
   return new HttpError(500, 'INTERNAL', "internal server error; see the node's log");
 }
 
-/** `{code, message, outcome?, retryAfterMs?, reason?}`. */
+/** `{code, message, outcome?, retryAfterMs?, reason?, issues?}`. */
 export function errorBody({
   code,
   message,
   outcome,
   retryAfterMs,
   reason,
+  issues,
 }: HttpError): Record<string, unknown> {
   return {
     code,
@@ -109,6 +114,7 @@ export function errorBody({
     ...(outcome === 'none' ? {} : { outcome }),
     ...(retryAfterMs === null ? {} : { retryAfterMs }),
     ...(reason === null ? {} : { reason }),
+    ...(issues === undefined ? {} : { issues }),
   };
 }
 

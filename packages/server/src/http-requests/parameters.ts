@@ -6,6 +6,8 @@ import { decodeKey, type HttpEnv } from './raw-path.ts';
 const DEFAULT_WAIT_MS = 10_000;
 const MAX_WAIT_MS = 300_000;
 const MAX_AGE_MS = 86_400_000;
+const DEFAULT_ROWS_PER_PAGE = 20;
+const MAX_ROWS_PER_PAGE = 100;
 
 /** Parses a boolean query parameter, which defaults to false. @throws HttpError 400. */
 export function parseFlag(context: Context<HttpEnv>, name: string): boolean {
@@ -23,6 +25,12 @@ export function parseTimeout(
 ): number {
   const text = context.req.query(name);
   return text === undefined ? defaultMs : wholeNumber(name, text, maxMs, 'the timeout in milliseconds');
+}
+
+/** Returns the size of a listing's page. @throws HttpError 400. */
+export function parseLimit(context: Context<HttpEnv>, rows: string): number {
+  const limit = context.req.query('limit') ?? String(DEFAULT_ROWS_PER_PAGE);
+  return Math.max(1, wholeNumber('limit', limit, MAX_ROWS_PER_PAGE, `the number of ${rows}`));
 }
 
 /** Returns a binary query parameter as a latin1 string; null if it is absent. */

@@ -27,11 +27,12 @@ export function openTasks(
   });
 }
 
-export function encodeTaskKey(key: string): string {
+/** Percent-encodes the key of a task or a row, which may have lone surrogates. */
+export function encodeTextKey(key: string): string {
   return percentEncoded(encodeText(key));
 }
 
-export function parseTaskKey(context: Context<HttpEnv>, parameter: string): string | undefined {
+export function parseTextKey(context: Context<HttpEnv>, parameter: string): string | undefined {
   const bytes = binaryParameter(context, parameter);
   if (bytes === null) return undefined;
   try {

@@ -3,6 +3,7 @@ import type { KvCommand, KvResult } from '@smalti/keyspace';
 import { gatewayOf, guardedHandle, type KvService } from '@smalti/node/internal';
 import { type Context, Hono } from 'hono';
 import { withShare } from '../http-requests/await-share.ts';
+import { parseSequence } from '../http-requests/client-sessions.ts';
 import { awaitGroup, handleOf, setPositionHeaders, withTracing } from '../http-requests/group-handles.ts';
 import { badRequest, HttpError } from '../http-requests/http-error.ts';
 import { parseConsistency } from '../http-requests/parameters.ts';
@@ -12,7 +13,6 @@ import { readBody } from '../http-requests/read-body.ts';
 import type { Shares } from '../shares/shares.ts';
 import { type KeyWrite, writeIf } from './conditional-write.ts';
 import { noSuchPath } from './route-catalogue.ts';
-import { parseSequence } from './session-routes.ts';
 
 export const KEY_PATH_PREFIX = '/kv/';
 /** A longer value is sent in pieces of this size. */

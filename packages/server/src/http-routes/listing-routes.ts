@@ -5,7 +5,7 @@ import { type Context, Hono } from 'hono';
 import { guardListings, sameOriginOnly } from '../http-requests/cross-origin.ts';
 import { checkWeakRead } from '../http-requests/group-handles.ts';
 import { notFoundText, parseJobIds, parseName, parseState } from '../http-requests/job-parameters.ts';
-import { binaryParameter, wholeNumber } from '../http-requests/parameters.ts';
+import { binaryParameter, parseLimit, wholeNumber } from '../http-requests/parameters.ts';
 import { type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
 import {
   batchPage,
@@ -21,9 +21,6 @@ import {
   singleJobPage,
   storedSchedulePage,
 } from '../listings/listings.ts';
-
-const DEFAULT_ROWS_PER_PAGE = 20;
-const MAX_ROWS_PER_PAGE = 100;
 
 /** Describes what a listing lacks at older state machine versions. Each text applies to its version and to those before it. */
 type Limitations = readonly (readonly [version: number, text: string])[];
@@ -121,9 +118,4 @@ export function listingRoutes(service: KvService, access: Access, token: string 
 function parseBatchRun(context: Context<HttpEnv>, name: string): number | null {
   const text = context.req.query(name);
   return text === undefined ? null : wholeNumber(name, text, Number.MAX_SAFE_INTEGER, 'the run of a batch');
-}
-
-export function parseLimit(context: Context<HttpEnv>, rows: string): number {
-  const limit = context.req.query('limit') ?? String(DEFAULT_ROWS_PER_PAGE);
-  return Math.max(1, wholeNumber('limit', limit, MAX_ROWS_PER_PAGE, `the number of ${rows}`));
 }

@@ -155,7 +155,7 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
     path: '/audit',
     needs: 'token',
     answer:
-      'The audit log of membership changes, leadership transfers, skips, restores, recoveries and changes to queues made through ' +
+      'The audit log of membership changes, leadership transfers, skips, restores, recoveries, changes to queues and tasks, and admin calls made through ' +
       'this node: `entries`, oldest first, with `time`, `node`, `order`, `detail`, `by` and ' +
       '`outcome`.',
   },

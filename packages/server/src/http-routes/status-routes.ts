@@ -1,4 +1,5 @@
 import {
+  type AnyGroup,
   askForBackups,
   type BackupReport,
   backupTrouble,
@@ -6,9 +7,12 @@ import {
   type NodeService,
   nodeTrouble,
   type PluginStatus,
+  readTaskHold,
   whyNotServing,
 } from '@smalti/node/internal';
+import type { TaskHold } from '@smalti/node/view';
 import type { CheckpointStatus, MemoryUse, SyncStatus } from '@smalti/raft';
+import { ancestryOf } from '@smalti/raft/internal';
 import { type Context, Hono } from 'hono';
 import { HttpError, notReady, onlyGetError } from '../http-requests/http-error.ts';
 import { parseTimeout, wholeNumber } from '../http-requests/parameters.ts';
@@ -105,6 +109,10 @@ interface NodeFacts {
   readonly backups?: BackupReport | null;
   /** The `kind`, `name` and `version` of each plugin that this node uses. */
   readonly plugins: readonly PluginStatus[];
+  /** The hold on a service's tasks: the group time `since` which it is set, and `warnings` about members that may ignore it; null without one. */
+  readonly taskHold: TaskHold | null;
+  /** How far group time is ahead of calendar time, in milliseconds; null while this node does not know. */
+  readonly calendarLeadMs: number | null;
   /** `sha256` of the whole state at `index`, which is the same on all nodes. */
   readonly digest: Digest | null;
 }
@@ -133,8 +141,19 @@ function buildStatus(service: NodeService, digest: Digest | null): NodeFacts & R
     tls: service.tls ?? null,
     archive: service.archive?.status ?? null,
     plugins: service.plugins?.status ?? [],
+    taskHold: readTaskHold(service),
+    calendarLeadMs: readCalendarLead(group),
     digest,
   };
+}
+
+function readCalendarLead(group: AnyGroup): number | null {
+  try {
+    return ancestryOf(group).current()?.leadMs ?? null;
+  } catch {
+    // A group that a program passes to `openServers` may have no ancestry.
+    return null;
+  }
 }
 
 /** Converts the checkpoint status and its leases for `/status`. Log positions become indices. */

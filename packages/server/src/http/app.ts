@@ -20,6 +20,7 @@ import { processClock } from '../shares/process-clock.ts';
 import { Shares } from '../shares/shares.ts';
 import { checkAccess } from './check-access.ts';
 import { enforceShare } from './enforce-share.ts';
+import { warnOfIgnoredParts } from './ignored-parts.ts';
 
 /** The codes that an error response can have. The error counter starts at 0 for each of them. */
 const RESPONSE_ERROR_CODES: ReadonlySet<string> = new Set([
@@ -74,6 +75,7 @@ export function createApp(
   );
   app.use(checkAccess(service, access, adminToken));
   if (usesKeyspace(service) || serviceOf(service.machine) !== undefined) {
+    app.use(warnOfIgnoredParts(logger));
     app.use(enforceShare(service, shares, maxValueBytes));
     app.route('/', sessionRoutes(service));
   }
@@ -87,7 +89,7 @@ export function createApp(
   app.route('/', taskRoutes(service, access, adminToken));
   app.route('/', statusRoutes(service));
   app.route('/', monitoringRoutes(service, adminToken));
-  app.route('/', adminRoutes(service, adminToken, logger));
+  app.route('/', adminRoutes(service, adminToken, { logger, maxBodyBytes: maxValueBytes }));
   app.route('/', dashboardRoutes(service, access, adminToken));
   for (const code of RESPONSE_ERROR_CODES) service.metrics?.meter.count('http.errors', 0, { code });
   const refuse = (context: Context<HttpEnv>, error: HttpError): Response => {

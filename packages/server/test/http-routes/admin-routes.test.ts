@@ -267,7 +267,9 @@ describe('changes through /admin', () => {
         'POST /admin/transfer, POST /admin/skip/{index}, POST /admin/checkpoint, ' +
         'POST /admin/queues/pause, /pause-for, /resume, /drain and /delete, ' +
         'POST /admin/jobs/retry, /cancel and /delete, POST /admin/schedules/run and /delete, ' +
-        'POST /admin/stored-schedules/run, /pause, /resume and /delete, POST /admin/tasks/retry, or GET /admin/backup',
+        'POST /admin/stored-schedules/run, /pause, /resume and /delete, GET /admin/service, GET /admin/rows, ' +
+        'POST /admin/commands/{name}, POST /admin/queries/{name}, ' +
+        'POST /admin/tasks/retry, /run, /cancel, /hold and /release, or GET /admin/backup',
     });
   });
 

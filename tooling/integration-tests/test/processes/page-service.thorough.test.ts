@@ -1,12 +1,25 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { needs } from '@smalti/config/requirements';
 import { silentLogger } from '@smalti/core';
-import { openSmalti } from 'smalti';
-import { expect, it } from 'vitest';
+import { defineService, mapOf, openSmalti } from 'smalti';
+import { expect, it, onTestFinished } from 'vitest';
 import { axeViolations, TestBrowser } from '../../processes/browser.ts';
 import { saveScreenshot } from '../../processes/dashboard-driver.ts';
+import { freePort } from '../../processes/index.ts';
 import { faultyService } from '../../src/faulty-service.ts';
 
 const KEY = '<img src=x> Zoë';
+const board = defineService({
+  name: 'example.com/board',
+  state: { cards: mapOf<unknown>() },
+  commands: {
+    put: { internal: true, run: ({ cards }, [key, value]: [string, unknown]) => void cards.set(key, value) },
+    plan: (_, key: string, { schedule }) => schedule(key, 3_600_000, 'put', [key, 'ran']),
+  },
+  queries: { get: ({ cards }, key: string) => cards.get(key) },
+});
 
 it('the dashboard follows the calls, maps and tasks of a service', {
   ...needs('chromium'),
@@ -36,4 +49,96 @@ it('the dashboard follows the calls, maps and tasks of a service', {
   expect(await axeViolations(page)).toEqual([]);
   await saveScreenshot(page, 'service', { fullPage: true });
   expect(browser.pageErrors).toEqual([]);
+});
+
+it('an operator reads rows, calls handlers and controls tasks', {
+  ...needs('chromium'),
+  timeout: 120_000,
+}, async () => {
+  const adminToken = 't'.repeat(32);
+  await using node = await openSmalti({ machine: board, adminToken, http: '127.0.0.1:0' });
+  for (let id = 10; id < 40; id++) await node.commands.put([`card/${id}`, { due: new Date(id) }]);
+  for (const key of [KEY, 'purge']) await node.commands.plan(key);
+  await using browser = await TestBrowser.open();
+  const page = await browser.page(`http://${node.servers.http}/#token=${adminToken}`);
+  const text = (selector: string) =>
+    expect.poll(async () => (await page.locator(selector).allInnerTexts()).join(), { timeout: 20_000 });
+  const click = async (role: 'link' | 'button', ...names: string[]) => {
+    for (const name of names) await page.getByRole(role, { name, exact: true }).click();
+  };
+  const inspect = async (name: string) => {
+    expect(await page.locator('img').count()).toBe(0);
+    expect(await axeViolations(page)).toEqual([]);
+    await saveScreenshot(page, name, { fullPage: true });
+  };
+  const call = async (label: string, input: string, ...confirmation: string[]) => {
+    await page.locator('#call-name').selectOption({ label });
+    await page.locator('#call-input').fill(input);
+    await click('button', 'Call', ...confirmation);
+  };
+
+  await click('link', 'Service');
+  await call('put', '["a", 1234567890123456789]', 'Run the command');
+  await text('#call-result').toMatch(/^Invalid body.*1234567890123456789(?!.*applied)/);
+  await call('put', JSON.stringify([KEY, { title: KEY }]), 'Run the command');
+  await text('#call-result').toContain('was applied');
+  await call('get', JSON.stringify(KEY));
+  await text('#call-result').toContain(KEY);
+  await inspect('service-call');
+
+  await click('link', 'List, run or cancel tasks');
+  await text('#tasks').toContain('purge');
+  await click('button', 'Hold tasks', 'Hold');
+  await text('#task-hold').toContain('Tasks have been held');
+  await inspect('service-tasks');
+  await click(
+    'button',
+    `Cancel ${KEY}`,
+    'Cancel the task',
+    'Release tasks',
+    'Release',
+    'Run now purge',
+    'Run now',
+  );
+  await text('#tasks-view').toContain('There are no tasks');
+  expect(await page.locator('#task-hold').isVisible()).toBe(false);
+
+  await click('link', 'Service', 'cards');
+  await page.locator('#rows summary').first().click();
+  await text('#rows [open] pre').toContain(`"title": "${KEY}"`);
+  await inspect('service-rows');
+  await click('button', 'Next');
+  await text('#rows').toMatch(/^card\/29.*purge/s);
+  await page.locator('#row-prefix').fill('card/17');
+  await click('button', 'Find');
+  await text('#rows').toMatch(/^card\/17\s+\S+\$date\S+$/);
+  await click('button', 'Lock changes');
+  await text('#rows-view').toMatch(/needs the admin token.*changes\.$/);
+  expect(browser.pageErrors.filter((error) => !error.includes('status of 400'))).toEqual([]);
+});
+
+it('the round trips between nodes with addresses as ids fit the page', {
+  ...needs('chromium'),
+  timeout: 90_000,
+}, async () => {
+  const peers = await Promise.all([1, 2, 3].map(async () => `127.0.0.1:${await freePort()}`));
+  const shared = { machine: board, peers, key: 'k'.repeat(32), http: '127.0.0.1:0', logger: silentLogger };
+  const folder = mkdtempSync(join(tmpdir(), 'smalti-page-'));
+  const nodes = await Promise.all(
+    peers.map((listen, at) => openSmalti({ ...shared, listen, data: join(folder, `${at}`) })),
+  );
+  onTestFinished(async () => {
+    await Promise.all(nodes.map((node) => node.close()));
+    rmSync(folder, { recursive: true });
+  });
+  await using browser = await TestBrowser.open();
+  const page = await browser.page(`http://${nodes[0]?.servers.http}/`);
+  await expect.poll(() => page.locator('#distances').textContent(), { timeout: 20_000 }).toMatch(/^[^–]+$/);
+  for (const width of [375, 800, 1_280]) {
+    await page.setViewportSize({ width, height: 800 });
+    const overflows =
+      "[...document.querySelectorAll('html, #distances')].map((each) => each.scrollWidth - each.clientWidth)";
+    expect(await page.evaluate(overflows)).toEqual([0, 0]);
+  }
+  await saveScreenshot(page, 'round-trips', { fullPage: true });
 });

@@ -10,7 +10,7 @@ export interface Action {
 }
 
 /** The timeout of an admin request. It is longer than the node's own timeout. */
-const CHANGE_TIMEOUT_MS = 12_000;
+export const CHANGE_TIMEOUT_MS = 12_000;
 /** The node ends a checkpoint request that makes no progress, so the browser's own timeout is only a last resort. */
 const CHECKPOINT_TIMEOUT_MS = 3_600_000;
 
@@ -135,6 +135,6 @@ const CHECKPOINT_DIALOG: DialogSpec = {
     sendChange('admin/checkpoint?timeout=60000', { method: 'POST', timeoutMs: CHECKPOINT_TIMEOUT_MS }),
 };
 
-async function sendChange(path: string, asked: RequestOptions): Promise<void> {
+export async function sendChange(path: string, asked: RequestOptions): Promise<void> {
   await fetchJson(path, { timeoutMs: CHANGE_TIMEOUT_MS, ...asked });
 }

@@ -12,11 +12,11 @@ import type {
 import { shownName } from './bytes.ts';
 import { byId, setText } from './dom.ts';
 import { bytes, count, dateTime, duration, perSecond, pluralize, relativeTime } from './format.ts';
+import { currentRate, sampleThroughput } from './history.ts';
 import { type Cell, type Column, LiveTable } from './live-table.ts';
 import { Pager } from './pager.ts';
 import { formatPause, formatWorkers, queueLink } from './queue-facts.ts';
 import { outcomeCell } from './schedule-item.ts';
-import { currentRate, sampleThroughput } from './throughput.ts';
 
 const EMPTY_CELL: Cell = { text: '–', tone: 'quiet' };
 

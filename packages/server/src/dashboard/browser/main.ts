@@ -16,6 +16,7 @@ import {
 } from './panels.ts';
 import { fetchJson, keepToken, knownToken, takeTokenFromAddress } from './requests.ts';
 import { type Route, showCurrentRoute } from './router.ts';
+import { showHold } from './service-lists.ts';
 
 const POLL_INTERVAL_MS = 1_000;
 /** The number of consecutive failed polls after which the page shows a notice. */
@@ -40,6 +41,7 @@ function showCluster(seen: ClusterView): void {
   byId('state').dataset.tone = isWell ? 'good' : 'bad';
   document.title = `${title} – Smalti`;
   showBackups(seen);
+  showHold(seen.taskHold);
   entriesPerSecond = showTraffic(seen);
   showNodes(seen);
   showEvents(seen);

@@ -5,6 +5,8 @@ import { describeLatency, mergeEvents, WriteRates } from './history.ts';
 
 /** With more nodes than this, the table shows only the leader's row. */
 const MAX_TABLE_NODES = 9;
+/** If a node id is longer than this, the table numbers its rows, and its columns have only those numbers. */
+const MAX_COLUMN_TITLE_LENGTH = 6;
 /** The number of seconds shown, and the height of the busiest second in tiles. */
 const SHOWN_SECONDS = 60;
 const MAX_BAR_TILES = 8;
@@ -40,16 +42,19 @@ export function drawBars(place: HTMLElement, all: readonly number[], seconds: nu
 /** Shows the round-trip times between the nodes. */
 export function showRoundTrips({ members, leader }: ClusterView): void {
   const from = members.length <= MAX_TABLE_NODES ? members : members.filter(({ id }) => id === leader);
-  // The empty corner is a `td`, because a header cell must have text.
-  const head = [make('td'), ...members.map(({ id }) => make('th', { scope: 'col' }, id))];
-  const rows = from.map(({ id, report }) => {
+  const isNumbered = from === members && members.some(({ id }) => id.length > MAX_COLUMN_TITLE_LENGTH);
+  const head = members.map(({ id }, at) =>
+    make('th', { scope: 'col', title: id }, isNumbered ? `(${at + 1})` : id),
+  );
+  const rows = from.map(({ id, report }, at) => {
     const cells = members.map((to) => {
       const ms = report?.roundTrips[to.id];
       return make('td', {}, to.id === id ? '·' : ms === undefined ? '–' : milliseconds(ms));
     });
-    return make('tr', {}, make('th', { scope: 'row' }, id), ...cells);
+    return make('tr', {}, make('th', { scope: 'row' }, isNumbered ? `(${at + 1}) ${id}` : id), ...cells);
   });
-  byId('distances').replaceChildren(make('table', {}, make('tr', {}, ...head), ...rows));
+  // The empty corner is a `td`, because a header cell must have text.
+  byId('distances').replaceChildren(make('table', {}, make('tr', {}, make('td'), ...head), ...rows));
 }
 
 export function showCheckpoints({ members, by }: ClusterView): void {

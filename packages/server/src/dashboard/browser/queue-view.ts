@@ -3,6 +3,7 @@ import type { JobListing, JobState, QueueSummary } from '@smalti/node/view';
 import { shownName } from './bytes.ts';
 import { byId, make, setChildren, setText } from './dom.ts';
 import { count, perSecond, pluralize } from './format.ts';
+import { currentRate, MAX_SAMPLES, ratesOf, sampleThroughput } from './history.ts';
 import { JobItem } from './job-item.ts';
 import { showActions } from './node-row.ts';
 import { Pager } from './pager.ts';
@@ -10,7 +11,6 @@ import { drawBars } from './panels.ts';
 import { QueueActions } from './queue-actions.ts';
 import { describeQueue, queueLink } from './queue-facts.ts';
 import { ScheduleItem } from './schedule-item.ts';
-import { currentRate, MAX_SAMPLES, ratesOf, sampleThroughput } from './throughput.ts';
 
 const STATES = [
   'waiting',

@@ -54,15 +54,18 @@ export async function fetchJson<Answer>(path: string, asked: RequestOptions = {}
   const text = await response.text();
   if (response.status === 412)
     throw new Error('The value has changed since it was loaded. Open the key again.');
-  if (!response.ok)
-    throw new Error(parseErrorMessage(text) ?? `The node responded with status ${response.status}.`);
+  if (!response.ok) throw parseError(text) ?? new Error(`The node responded with status ${response.status}.`);
   return (text === '' ? null : JSON.parse(text)) as Answer;
 }
 
-function parseErrorMessage(text: string): string | null {
+/** The error has the response's body as its `cause`. */
+function parseError(text: string): Error | null {
   try {
-    const { message } = JSON.parse(text) as { readonly message?: unknown };
-    return typeof message === 'string' ? `${message.charAt(0).toUpperCase()}${message.slice(1)}.` : null;
+    const cause = JSON.parse(text) as { readonly message?: unknown };
+    const { message } = cause;
+    return typeof message === 'string'
+      ? new Error(`${message.charAt(0).toUpperCase()}${message.slice(1)}.`, { cause })
+      : null;
   } catch {
     return null;
   }

@@ -3,6 +3,7 @@ import { showKeys } from './data-view.ts';
 import { byId } from './dom.ts';
 import { batchPager, lockPager, queuePager, schedulePager } from './list-views.ts';
 import { loadQueue } from './queue-view.ts';
+import { loadRows, loadTasks } from './service-lists.ts';
 import { loadService } from './service-view.ts';
 import { loadStoredSchedules } from './stored-schedules-view.ts';
 
@@ -46,6 +47,8 @@ function resolveRoute(name: string, [subject, selection = '']: readonly string[]
     case 'locks':
       return { name, poll: () => lockPager.load('locks?') };
     case 'service':
+      if (subject === 'rows') return { name: subject, poll: () => loadRows(selection) };
+      if (subject === 'tasks') return { name: subject, poll: () => loadTasks(selection === 'failed') };
       return { name, poll: loadService };
     case 'data':
       return { name };

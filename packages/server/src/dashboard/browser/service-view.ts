@@ -1,11 +1,15 @@
-/** The page of a service shows its calls, maps and scheduled tasks. */
+/** The page of a service shows its calls, maps and scheduled tasks, and has a form that calls a handler. */
 import type { ServiceStats } from '@smalti/core/internal';
-import { byId, setText } from './dom.ts';
+import type { ServiceOutline, TaskHold } from '@smalti/node/view';
+import { CHANGE_TIMEOUT_MS } from './actions.ts';
+import { openDialog } from './confirm-dialog.ts';
+import { byId, make, setText } from './dom.ts';
 import { count, pluralize, relativeTime } from './format.ts';
 import { type Column, LiveTable } from './live-table.ts';
-import { fetchJson } from './requests.ts';
+import { fetchJson, knownToken } from './requests.ts';
+import { formatValue, showHold } from './service-lists.ts';
 
-type Row<List extends Exclude<keyof ServiceStats, 'liveQueries'>> = ServiceStats[List][number] & {
+type Row<List extends 'calls' | 'maps' | 'scheduled' | 'failedTasks'> = ServiceStats[List][number] & {
   readonly encodedName: string;
 };
 
@@ -39,7 +43,7 @@ const callTable = new LiveTable<Row<'calls'>>(byId('service-calls'), [
 ]);
 
 const mapTable = new LiveTable<Row<'maps'>>(byId('service-maps'), [
-  { title: 'Map', cell: ({ name }) => ({ text: name }) },
+  { title: 'Map', cell: ({ name }) => ({ text: name, href: `#service/rows/${encodeURIComponent(name)}` }) },
   countColumn('Keys', ({ keys }) => keys),
 ]);
 
@@ -61,15 +65,18 @@ const failedTable = new LiveTable<Row<'failedTasks'>>(byId('service-failed'), [
 ]);
 
 export async function loadService(): Promise<void> {
-  const { time, online, calls, maps, scheduled, failedTasks, liveQueries } = await fetchJson<
-    ServiceStats & { readonly time: number; readonly online: boolean }
+  const service = await fetchJson<
+    ServiceStats &
+      ServiceOutline & { readonly taskHold: TaskHold | null; readonly time: number; readonly online: boolean }
   >('page/service');
+  const { time, online, calls, maps, scheduled, failedTasks, liveQueries } = service;
+  showHold(service.taskHold);
+  showCallForm(service);
   const tasks = scheduled.filter(({ pending, failed }) => pending + failed > 0);
   callTable.show(calls.map((row) => ({ ...row, encodedName: `${row.kind} ${row.name}` })));
   mapTable.show(maps.map((row) => ({ ...row, encodedName: row.name })));
   taskTable.show(tasks.map((row) => ({ ...row, time, encodedName: row.name })));
   failedTable.show(failedTasks.map((row) => ({ ...row, encodedName: row.key })));
-  byId('service-tasks').hidden = tasks.length === 0;
   byId('service-failed').hidden = failedTasks.length === 0;
   byId('service-offline').hidden = online;
   const pending = pluralize(
@@ -80,4 +87,66 @@ export async function loadService(): Promise<void> {
     byId('service-state'),
     `The service has ${pending}. Live queries on this node: ${count(liveQueries)}.`,
   );
+}
+
+const nameSelect = byId<HTMLSelectElement>('call-name');
+const resultBlock = byId('call-result');
+const submitButton = byId<HTMLButtonElement>('call-submit');
+let shownNames = '';
+
+byId('call-form').addEventListener('submit', (event) => {
+  event.preventDefault();
+  // The text is sent as it was typed, because parsing it here would round large integers.
+  const [path, body] = [nameSelect.value, byId<HTMLTextAreaElement>('call-input').value];
+  if (path.startsWith('queries/')) return void sendCall(path, body);
+  openDialog({
+    title: `Run ${nameSelect.selectedOptions[0]?.text}?`,
+    text: 'The command changes the data on all nodes. It runs without a caller, and is recorded in the audit log.',
+    confirmLabel: 'Run the command',
+    act: () => sendCall(path, body),
+  });
+});
+
+function showCallForm({ commands, queries }: ServiceOutline): void {
+  const isLocked = knownToken() === null;
+  byId('call-form').hidden = isLocked;
+  byId('call-locked').hidden = !isLocked;
+  if (isLocked) setText(resultBlock, '');
+  const names = JSON.stringify([commands, queries]);
+  if (names === shownNames) return;
+  shownNames = names;
+  const groups = Object.entries({ queries, commands }).map(([label, handlers]) => {
+    const options = handlers.map((name) =>
+      make('option', { value: `${label}/${encodeURIComponent(name)}` }, name),
+    );
+    return make('optgroup', { label }, ...options);
+  });
+  nameSelect.replaceChildren(...groups);
+}
+
+/** Shows a failure in place of the result, because the dialog would offer to send the command again. */
+async function sendCall(path: string, body: string): Promise<void> {
+  const isCommand = path.startsWith('commands/');
+  setText(resultBlock, '');
+  resultBlock.className = '';
+  submitButton.disabled = true;
+  try {
+    const { result, index } = await fetchJson<{ result: unknown; index: number }>(`admin/${path}`, {
+      method: 'POST',
+      body,
+      timeoutMs: CHANGE_TIMEOUT_MS,
+    });
+    const hasNoResult = isCommand && JSON.stringify(result) === '{"$undefined":true}';
+    setText(resultBlock, hasNoResult ? `The command was applied at index ${index}.` : formatValue(result));
+  } catch (error) {
+    const { message, cause } = error as Error & { cause?: { outcome?: string } };
+    const isUnknown = isCommand && cause?.outcome !== 'not-applied';
+    resultBlock.className = 'problem';
+    setText(
+      resultBlock,
+      isUnknown ? `${message} The command may have been applied: check before you repeat it.` : message,
+    );
+  } finally {
+    submitButton.disabled = false;
+  }
 }

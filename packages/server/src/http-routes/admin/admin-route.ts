@@ -3,6 +3,12 @@ import type { NodeService } from '@smalti/node/internal';
 import type { Context } from 'hono';
 import type { HttpEnv } from '../../http-requests/raw-path.ts';
 
+export interface AdminDeps {
+  readonly logger: Logger;
+  /** The limit for the input of a call. */
+  readonly maxBodyBytes: number;
+}
+
 /** A route under `/admin`. Its token check, its entry in the reference and its mention in 404 responses follow from this row. */
 export interface AdminRoute<Service = NodeService> {
   readonly method: 'GET' | 'POST' | 'DELETE';
@@ -13,5 +19,5 @@ export interface AdminRoute<Service = NodeService> {
   /** Describes the route in the reference, in Markdown. */
   readonly answer: string;
   /** Returns the response. An `HttpError` or a `SmaltiError` that it throws becomes an error response. */
-  handle(context: Context<HttpEnv>, service: Service, logger: Logger): Promise<Response>;
+  handle(context: Context<HttpEnv>, service: Service, deps: AdminDeps): Promise<Response>;
 }

@@ -1,12 +1,12 @@
 import { chunkSourceOf, writeBackup } from '@smalti/backup';
-import { isSnapshotStateMachine, type Logger, type Manifest, SmaltiError } from '@smalti/core';
+import { isSnapshotStateMachine, type Manifest, SmaltiError } from '@smalti/core';
 import { decodeRoot } from '@smalti/core/checkpoint';
 import type { KvCheckpoints, NodeService } from '@smalti/node/internal';
 import type { Context } from 'hono';
 import { HttpError, notReady, refuseHead } from '../../http-requests/http-error.ts';
 import { parseFlag, parseTimeout } from '../../http-requests/parameters.ts';
 import type { HttpEnv } from '../../http-requests/raw-path.ts';
-import type { AdminRoute } from './admin-route.ts';
+import type { AdminDeps, AdminRoute } from './admin-route.ts';
 
 /** The largest timeout that a request may specify. */
 const MAX_CHECKPOINT_MS = 3_600_000;
@@ -35,7 +35,7 @@ export const BACKUP_ROUTE: AdminRoute = {
 async function sendBackup(
   context: Context<HttpEnv>,
   service: NodeService,
-  logger: Logger,
+  { logger }: AdminDeps,
 ): Promise<Response> {
   refuseHead(context);
   const { checkpoints } = service;

@@ -37,6 +37,8 @@ interface JobRoute extends Pick<AdminRoute, 'path' | 'answer'> {
 
 /** A validated request. */
 interface Change {
+  /** The kind of its audit entry. The default is `jobs`. */
+  readonly order?: 'jobs' | 'calls';
   /** Describes the change for the audit log, after it has run or failed. */
   detail(): string;
   run(): Promise<JobsChanged>;
@@ -163,7 +165,12 @@ export async function runAudited(
 ): Promise<Response> {
   const timeoutMs = parseTimeout(context);
   const record = (outcome: string): void =>
-    service.recordOrder?.({ order: 'jobs', detail: change.detail(), by: describeCaller(context), outcome });
+    service.recordOrder?.({
+      order: change.order ?? 'jobs',
+      detail: change.detail(),
+      by: describeCaller(context),
+      outcome,
+    });
   try {
     // Do a linearizable read first, because the change selects its jobs from the local state.
     if (usesKeyspace(service))

@@ -1,17 +1,23 @@
-import type { Logger } from '@smalti/core';
 import { type NodeService, usesKeyspace } from '@smalti/node/internal';
 import { Hono } from 'hono';
 import { checkToken } from '../../http-requests/admin-token.ts';
 import { HttpError } from '../../http-requests/http-error.ts';
 import { type HttpEnv, rawPath } from '../../http-requests/raw-path.ts';
-import type { AdminRoute } from './admin-route.ts';
+import type { AdminDeps, AdminRoute } from './admin-route.ts';
 import { BACKUP_ROUTE } from './backup-route.ts';
 import { CLUSTER_ROUTES } from './cluster-routes.ts';
 import { JOB_ROUTES } from './job-routes.ts';
-import { RETRY_TASK_ROUTE } from './retry-task-route.ts';
+import { SERVICE_ROUTES } from './service-routes.ts';
+import { TASK_ROUTES } from './task-routes.ts';
 
 /** All admin routes, in the order of the reference. */
-export const ADMIN_ROUTES = [...CLUSTER_ROUTES, ...JOB_ROUTES, RETRY_TASK_ROUTE, BACKUP_ROUTE];
+export const ADMIN_ROUTES = [
+  ...CLUSTER_ROUTES,
+  ...JOB_ROUTES,
+  ...SERVICE_ROUTES,
+  ...TASK_ROUTES,
+  BACKUP_ROUTE,
+];
 
 /** The patterns of the admin paths that a node with a custom state machine does not serve. */
 export const ADMIN_KEYSPACE_PATHS = new Set(
@@ -19,21 +25,27 @@ export const ADMIN_KEYSPACE_PATHS = new Set(
 );
 
 /** Serves the admin routes, and answers any other request under `/admin` with a list of them. */
-export function adminRoutes(service: NodeService, token: string | null, logger: Logger): Hono<HttpEnv> {
+export function adminRoutes(service: NodeService, token: string | null, deps: AdminDeps): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
   const serve = <Service>(routes: readonly AdminRoute<Service>[], served: Service): void => {
     for (const { method, path, handle } of routes)
-      app.on(method, toHonoPattern(path), (context) => handle(context, served, logger));
+      app.on(method, toHonoPattern(path), (context) => handle(context, served, deps));
   };
   const readable = CLUSTER_ROUTES.filter(({ needs }) => needs === 'password');
   serve(readable, service);
   // The token is checked first, so that an unauthorized client does not learn whether its request is valid.
   app.use('/admin/*', async (context, next) => {
     checkToken(context, token);
+    context.header('cache-control', 'no-store');
     await next();
   });
   serve(
-    [...CLUSTER_ROUTES.filter((route) => !readable.includes(route)), RETRY_TASK_ROUTE, BACKUP_ROUTE],
+    [
+      ...CLUSTER_ROUTES.filter((route) => !readable.includes(route)),
+      ...SERVICE_ROUTES,
+      ...TASK_ROUTES,
+      BACKUP_ROUTE,
+    ],
     service,
   );
   if (usesKeyspace(service)) serve(JOB_ROUTES, service);

@@ -1,0 +1,104 @@
+import { buffer } from 'node:stream/consumers';
+import { isDeepStrictEqual } from 'node:util';
+import { showCommand, UsageError } from '@smalti/node/internal';
+import type { RowListing, ServiceOutline } from '@smalti/node/view';
+import { printFailure } from '../requests/print-failure.ts';
+import type { AdminSettings } from '../settings/admin-settings.ts';
+import type { CallCommand, RowsCommand, ServiceCommand } from '../settings/service-command.ts';
+import { jsonText, NONE, printable } from '../terminal/format.ts';
+import { ExitCode, type Output } from '../terminal/output.ts';
+import { formatTable } from './job-views.ts';
+import { encodeQuery, MAX_ROWS_PER_REQUEST } from './run-job-command.ts';
+import { sendToAny } from './send-to-any.ts';
+
+/** A listing ends with the page that takes its JSON beyond this length, because all of it is held in memory. */
+const MAX_LISTING_CHARACTERS = 32 * 1024 * 1024;
+const OPERATOR_READ = { method: 'GET', body: null, isForOperator: true } as const;
+
+/** Reads the rows of a service or calls one of its handlers, and prints the outcome. Returns the exit code. */
+export function runServiceCommand(
+  command: ServiceCommand,
+  settings: AdminSettings,
+  output: Output,
+): Promise<number> {
+  if (command.name !== 'rows') return callHandler(command, settings, output);
+  return command.map === null ? listMaps(settings, output) : listRows(command, settings, output);
+}
+
+async function listMaps(settings: AdminSettings, output: Output): Promise<number> {
+  const answer = await sendToAny(settings, {
+    ...OPERATOR_READ,
+    path: `/admin/service?timeout=${settings.timeoutMs}`,
+  });
+  if (!answer.ok) return printFailure(answer.failure, settings.json, output);
+  output.out(settings.json ? jsonText(answer.body) : showOutline(answer.body as unknown as ServiceOutline));
+  return ExitCode.done;
+}
+
+function showOutline({ maps, commands, queries }: ServiceOutline): string {
+  const list = (names: readonly string[]): string => printable(names.join(', ')) || NONE;
+  const rows = maps.map(({ name, keys }) => [name, String(keys)]);
+  return `${formatTable('maps', ['MAP', 'ROWS'], rows)}\ncommands: ${list(commands)}\nqueries: ${list(queries)}\n`;
+}
+
+async function listRows(command: RowsCommand, settings: AdminSettings, output: Output): Promise<number> {
+  const { map, prefix } = command;
+  const rows: RowListing['rows'][number][] = [];
+  let after = command.after === null ? null : encodeURIComponent(command.after);
+  let page: RowListing;
+  let characters = 0;
+  do {
+    const limit = Math.min(MAX_ROWS_PER_REQUEST, command.limit - rows.length);
+    const query = encodeQuery({ map, prefix, limit, timeout: settings.timeoutMs });
+    const path = `/admin/rows?${query}${after === null ? '' : `&after=${after}`}`;
+    const answer = await sendToAny(settings, { ...OPERATOR_READ, path });
+    if (!answer.ok) return printFailure(answer.failure, settings.json, output);
+    page = answer.body as unknown as RowListing;
+    rows.push(...page.rows);
+    characters += JSON.stringify(page.rows).length;
+    after = page.next;
+  } while (after !== null && rows.length < command.limit && characters < MAX_LISTING_CHARACTERS);
+  if (settings.json) output.out(jsonText({ ...page, rows }));
+  else {
+    const cells = rows.map(({ key, value }) => [key, JSON.stringify(value)]);
+    const isSelection = prefix !== null || command.after !== null;
+    output.out(formatTable(isSelection ? 'such rows' : 'rows', ['KEY', 'VALUE'], cells));
+  }
+  const last = rows.at(-1)?.key ?? '';
+  const advice = printable(last) === last ? `continue with --after ${showCommand([last])}` : 'raise --limit';
+  if (after !== null) output.error(`There are more rows: ${advice}. smalti dump writes all of them.\n`);
+  return ExitCode.done;
+}
+
+async function callHandler(
+  { name, handler, input }: CallCommand,
+  settings: AdminSettings,
+  output: Output,
+): Promise<number> {
+  // The node parses the input, so that no integer is rounded on the way.
+  const body = input === '-' ? await buffer(process.stdin) : input;
+  // An unset variable or a failed pipe must not run the handler without its input.
+  if (body?.toString().trim() === '')
+    throw new UsageError(
+      'INPUT',
+      undefined,
+      'is empty: give JSON, or omit the argument for a call without input',
+    );
+  const isCommand = name === 'command';
+  const answer = await sendToAny(settings, {
+    method: 'POST',
+    path: `/admin/${isCommand ? 'commands' : 'queries'}/${encodeURIComponent(handler)}?timeout=${settings.timeoutMs}`,
+    body,
+    isForOperator: true,
+    isChange: isCommand,
+    isAdditive: isCommand,
+    checkWith: 'rows',
+  });
+  if (!answer.ok) return printFailure(answer.failure, settings.json, output);
+  const { result, index } = answer.body;
+  if (settings.json) output.out(jsonText(answer.body));
+  else if (isCommand && isDeepStrictEqual(result, { $undefined: true }))
+    output.out(`${printable(handler)} was applied at index ${Number(index)}\n`);
+  else output.out(jsonText(result));
+  return ExitCode.done;
+}

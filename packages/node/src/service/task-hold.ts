@@ -1,0 +1,25 @@
+import { serviceOf } from '@smalti/core/internal';
+import { ancestryOf } from '@smalti/raft/internal';
+import type { TaskHold } from '../view/view.ts';
+import type { NodeService } from './node-service.ts';
+
+/** Returns the hold on a service's tasks in this node's state, or null if there is none. Never throws. */
+export function readTaskHold({ machine, group }: NodeService): TaskHold | null {
+  if (group === null) return null;
+  try {
+    const since = serviceOf(machine)?.stats().heldSince ?? null;
+    if (since === null) return null;
+    // Holds came with archive layout 2. A group that has switched to it has no blockers, but also refuses older members.
+    const warnings = ancestryOf(group)
+      .blockers()
+      .map(({ id, reason }) =>
+        reason === 'old'
+          ? `${id} runs release 0.6.0, which ignores the hold and runs tasks while it leads: upgrade it`
+          : `${id} is not connected; if it returns with release 0.6.0 and leads, it ignores the hold`,
+      );
+    return { since, warnings };
+  } catch {
+    // A node whose state cannot be read must still report its status, which names that trouble.
+    return null;
+  }
+}

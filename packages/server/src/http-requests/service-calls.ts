@@ -1,0 +1,118 @@
+// The routes for callers and for operators run the calls of a service through these functions.
+
+import { type Cursor, RejectCommand, type SmaltiError } from '@smalti/core';
+import { type DefinedCall, GuardedQuery, type QueryHooks, ServiceReason } from '@smalti/core/internal';
+import { inputCodec, parseExactJson } from '@smalti/machine/internal';
+import { gatewayOf, type NodeService } from '@smalti/node/internal';
+import type { Context } from 'hono';
+import type { ContentfulStatusCode } from 'hono/utils/http-status';
+import type { Tenant } from '../shares/tenant.ts';
+import { parseSequence } from './client-sessions.ts';
+import { awaitGroup, handleOf, withTracing } from './group-handles.ts';
+import { badRequest, HttpError } from './http-error.ts';
+import { parseConsistency } from './parameters.ts';
+import type { HttpEnv } from './raw-path.ts';
+
+interface AcceptedCall {
+  readonly context: Context<HttpEnv>;
+  readonly hooks: QueryHooks;
+  /** The share that pays for the call. An operator has none. */
+  readonly tenant?: Tenant;
+  readonly call: DefinedCall;
+  readonly options?: { readonly timeoutMs: number };
+}
+
+export interface Answer {
+  readonly result: unknown;
+  readonly at: Cursor;
+}
+
+/** The status of a failed call, by its reason. A handler's own reasons get 422, because proxies and clients repeat a request after 503. */
+const STATUS_BY_REASON: ReadonlyMap<string, ContentfulStatusCode> = new Map([
+  [ServiceReason.invalidInput, 400],
+  [ServiceReason.unknownCommand, 404],
+  [ServiceReason.unknownQuery, 404],
+  [ServiceReason.tooLarge, 413],
+  [ServiceReason.exception, 500],
+  [ServiceReason.timeLimit, 500],
+  [ServiceReason.notRun, 503],
+  [ServiceReason.outOfMemory, 507],
+]);
+
+export const READ_BARRIER = new GuardedQuery(() => null);
+/** This decoder also drops a byte order mark. */
+const UTF8 = new TextDecoder('utf-8', { fatal: true });
+
+export function runCall(
+  service: NodeService,
+  kind: 'command' | 'query',
+  call: AcceptedCall,
+): Promise<Answer> {
+  const run = kind === 'command' ? runCommand : runQuery;
+  return withTracing(call.context, service, kind, () => run(service, call));
+}
+
+async function runCommand(
+  service: NodeService,
+  { context, tenant, call, options }: AcceptedCall,
+): Promise<Answer> {
+  const group = await awaitGroup(service);
+  const gateway = gatewayOf<unknown>(service);
+  if (tenant?.isLimited) tenant.charge(gateway.estimateMs(call));
+  const verdict = gateway.admit(call, tenant?.isLimited);
+  if (verdict.refused !== null) throw gateway.errorOf(verdict);
+  try {
+    return await handleOf(context, group).execute(verdict.command, {
+      ...options,
+      ...parseSequence(context, service),
+    });
+  } finally {
+    gateway.release(verdict);
+  }
+}
+
+/** Asks the service itself, because the group's handle does not report the running time. */
+async function runQuery(
+  service: NodeService,
+  { context, hooks, tenant, call, options }: AcceptedCall,
+): Promise<Answer> {
+  const handle = handleOf(context, await awaitGroup(service));
+  const { signal } = context.req.raw;
+  const { ageMs } = await handle.query(READ_BARRIER, parseConsistency(context), { ...options, signal });
+  if (ageMs !== null) context.header('smalti-age-ms', String(ageMs));
+  return await new Promise((resolve, reject) =>
+    hooks.ask(
+      call,
+      (outcome, ms) => {
+        tenant?.spend(ms);
+        if ('error' in outcome) reject(outcome.error);
+        else resolve(outcome);
+      },
+      { source: handle, signal },
+    ),
+  );
+}
+
+/** Ignores the content type, because `curl --data` declares a form. */
+export function parseInput(body: Uint8Array, revive = (json: unknown) => json): Uint8Array {
+  let text: string | undefined;
+  try {
+    text = UTF8.decode(body);
+    return inputCodec.encode(text.trim() === '' ? undefined : revive(parseExactJson(text)));
+  } catch (error) {
+    const { message } = error as Error;
+    if (text !== undefined && !(error instanceof SyntaxError)) throw badRequest(`invalid body: ${message}`);
+    throw badRequest(`invalid body (${message}): send JSON in UTF-8, with strings in double quotes`);
+  }
+}
+
+/** Gives the failure of a handler its status and its reason. Any other error is returned as it is. */
+export function withReason(error: SmaltiError): Error {
+  const { code, message, outcome, cause, details } = error;
+  // After 504, a proxy would take an endless query to the next node.
+  if (details.reason === 'query-limit')
+    return new HttpError(500, code, message, outcome, null, details.reason);
+  if (code !== 'REJECTED' || !(cause instanceof RejectCommand)) return error;
+  const status = STATUS_BY_REASON.get(cause.reason) ?? 422;
+  return new HttpError(status, code, message, outcome, null, cause.reason, details.issues);
+}

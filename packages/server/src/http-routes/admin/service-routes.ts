@@ -1,0 +1,104 @@
+import { SmaltiError } from '@smalti/core';
+import { fromTagged, toTagged } from '@smalti/machine/internal';
+import type { NodeService } from '@smalti/node/internal';
+import type { RowListing, ServiceOutline } from '@smalti/node/view';
+import type { Context } from 'hono';
+import { describeCaller } from '../../http-requests/admin-token.ts';
+import { awaitGroup, handleOf, setPositionHeaders } from '../../http-requests/group-handles.ts';
+import { badRequest, HttpError, toHttpError } from '../../http-requests/http-error.ts';
+import { parseLimit, parseTimeout } from '../../http-requests/parameters.ts';
+import type { HttpEnv } from '../../http-requests/raw-path.ts';
+import { readBody } from '../../http-requests/read-body.ts';
+import { parseInput, READ_BARRIER, runCall, withReason } from '../../http-requests/service-calls.ts';
+import { encodeTextKey, parseTextKey, requireService } from '../../http-requests/service-requests.ts';
+import type { AdminRoute } from './admin-route.ts';
+
+/** The admin routes that read the rows of a service and call its handlers. Their JSON has tags for the values that JSON lacks. */
+export const SERVICE_ROUTES: readonly AdminRoute[] = [
+  {
+    method: 'GET',
+    path: '/admin/service',
+    answer:
+      'The `maps` of a service with their `name` and number of `keys`, and the names of its `commands` and `queries`.',
+    async handle(context, service) {
+      const hooks = requireService(service);
+      await passReadBarrier(context, service);
+      return context.json(hooks.describe() satisfies ServiceOutline);
+    },
+  },
+  {
+    method: 'GET',
+    path: '/admin/rows',
+    answer:
+      'A [page of the rows](#rows-and-calls-for-operators) of `?map=NAME` whose keys start with `&prefix=TEXT`, up to `&limit=N` (default 20, at most 100).',
+    handle: sendRows,
+  },
+  callRoute(
+    'command',
+    'commands',
+    'Runs [any declared command](#rows-and-calls-for-operators), also an internal one.',
+  ),
+  callRoute('query', 'queries', 'The same for a query.'),
+];
+
+async function sendRows(context: Context<HttpEnv>, service: NodeService): Promise<Response> {
+  const hooks = requireService(service);
+  const [map, prefix = '', after] = ['map', 'prefix', 'after'].map((name) => parseTextKey(context, name));
+  if (map === undefined) throw badRequest('the parameter map is missing: add ?map=NAME');
+  const limit = parseLimit(context, 'rows');
+  await passReadBarrier(context, service);
+  const maps = hooks.describe().maps.map(({ name }) => name);
+  if (!maps.includes(map)) {
+    const text = `map ${JSON.stringify(map.slice(0, 100))} not found: the service has ${maps.join(', ') || 'no maps'}`;
+    throw new HttpError(404, 'NOT_FOUND', text, 'none', null, 'no-map');
+  }
+  const page = hooks.rows(map, { prefix, limit, ...(after === undefined ? {} : { after }) });
+  const rows = page.rows.map(([key, value]) => ({
+    key,
+    encodedKey: encodeTextKey(key),
+    value: toTagged(value),
+  }));
+  const next = page.hasMore ? (rows.at(-1)?.encodedKey ?? null) : null;
+  const time = service.group?.time ?? Date.now();
+  return context.json({ node: service.node.id, time, notices: [], next, rows } satisfies RowListing);
+}
+
+/** Waits until a read of the local state is linearizable. */
+async function passReadBarrier(context: Context<HttpEnv>, service: NodeService): Promise<void> {
+  const options = { timeoutMs: parseTimeout(context), signal: context.req.raw.signal };
+  await handleOf(context, await awaitGroup(service)).query(READ_BARRIER, 'strong', options);
+}
+
+function callRoute(kind: 'command' | 'query', plural: string, answer: string): AdminRoute {
+  return {
+    method: 'POST',
+    path: `/admin/${plural}/{name}`,
+    answer,
+    async handle(context, service, { maxBodyBytes }) {
+      const hooks = requireService(service);
+      const name = context.req.param('name') ?? '';
+      const options = { timeoutMs: parseTimeout(context) };
+      // The address is gone once the caller has disconnected.
+      const order = {
+        order: 'calls',
+        detail: `${kind} ${encodeTextKey(name)}`,
+        by: describeCaller(context),
+      } as const;
+      const input = parseInput(await readBody(context, maxBodyBytes), fromTagged);
+      let outcome = 'done';
+      try {
+        const call = hooks.adminCall(kind, name, input);
+        const { result, at } = await runCall(service, kind, { context, hooks, call, options });
+        setPositionHeaders(context, at);
+        return context.json({ result: toTagged(result), index: at.index });
+      } catch (error) {
+        // The message and the reason are not recorded, because they can quote the input.
+        const failure = toHttpError(error);
+        outcome = failure.outcome === 'unknown' ? `${failure.code} (it may have been applied)` : failure.code;
+        throw error instanceof SmaltiError ? withReason(error) : error;
+      } finally {
+        service.recordOrder?.({ ...order, outcome });
+      }
+    },
+  };
+}

@@ -1,0 +1,75 @@
+import { RejectCommand, SmaltiError } from '@smalti/core';
+import { readTaskHold } from '@smalti/node/internal';
+import { badRequest, HttpError } from '../../http-requests/http-error.ts';
+import { encodeTextKey, openTasks, parseTextKey } from '../../http-requests/service-requests.ts';
+import type { AdminRoute } from './admin-route.ts';
+import { runAudited } from './job-routes.ts';
+
+/** The admin routes that control the scheduled tasks of a service. */
+export const TASK_ROUTES: readonly AdminRoute[] = [
+  keyRoute(
+    'retry',
+    'Runs the failed task `?key=KEY` of a service again. `/tasks` has the `encodedKey` to use.',
+  ),
+  keyRoute(
+    'run',
+    'Makes the task `?key=KEY` due now. Responds with 409 while the task runs, or tasks are held.',
+  ),
+  keyRoute('cancel', 'Deletes the task `?key=KEY`, or skips that occurrence of a repeating task.'),
+  holdRoute('hold', 'Keeps all tasks from starting. `warnings` names the members that may ignore the hold.'),
+  holdRoute('release', 'Ends the hold, so that overdue tasks start.'),
+];
+
+function keyRoute(verb: 'retry' | 'run' | 'cancel', answer: string): AdminRoute {
+  return {
+    method: 'POST',
+    path: `/admin/tasks/${verb}`,
+    answer,
+    async handle(context, service) {
+      const [tasks, key] = [openTasks(context, service), parseTextKey(context, 'key')];
+      if (key === undefined) throw badRequest('the parameter key is missing: add ?key=KEY');
+      const task = `task ${encodeTextKey(key)}`;
+      return await runAudited(context, service, {
+        // Readers of the audit log know retries as `jobs`.
+        order: verb === 'retry' ? 'jobs' : 'calls',
+        detail: () => `${verb} ${task}`,
+        async run() {
+          if (await tasks[verb === 'run' ? 'runNow' : verb](key).catch(throwRefusal))
+            return { changed: 1, done: true };
+          const text =
+            verb === 'retry'
+              ? `failed ${task} not found: smalti tasks --state failed lists the keys`
+              : `${task} not found: it may have run; smalti tasks lists the keys`;
+          throw new HttpError(404, 'NOT_FOUND', text, 'not-applied', null, 'no-task');
+        },
+      });
+    },
+  };
+}
+
+function holdRoute(verb: 'hold' | 'release', answer: string): AdminRoute {
+  return {
+    method: 'POST',
+    path: `/admin/tasks/${verb}`,
+    answer,
+    async handle(context, service) {
+      const tasks = openTasks(context, service);
+      return await runAudited(context, service, {
+        order: 'calls',
+        detail: () => `${verb} tasks`,
+        async run() {
+          await tasks[verb]().catch(throwRefusal);
+          return { changed: 1, done: true, warnings: readTaskHold(service)?.warnings ?? [] };
+        },
+      });
+    },
+  };
+}
+
+/** Gives a refusal the status 409, because proxies and clients repeat a request after 503. */
+function throwRefusal(error: unknown): never {
+  if (!(error instanceof SmaltiError) || (error.code !== 'REJECTED' && error.code !== 'VERSION_MISMATCH'))
+    throw error;
+  const reason = error.cause instanceof RejectCommand ? error.cause.reason : null;
+  throw new HttpError(409, error.code, error.message, 'not-applied', null, reason);
+}

@@ -1,0 +1,97 @@
+import { cpSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { freePort, PROGRAM } from '@smalti/integration-tests/processes';
+import { expect, it } from 'vitest';
+import { LibraryProcess } from '../../src/library-process.ts';
+import type { Api } from '../../src/mailer-program.ts';
+import { WAIT_TIMEOUT_MS } from '../../src/recorded-group.ts';
+import { findRelease, releasedPackage, scratchFolder } from '../../src/released.ts';
+import { run } from '../../src/surface/run.ts';
+
+const TODAY = join(import.meta.dirname, '../../src/mailer-program.ts');
+const SECRETS = { key: 'k'.repeat(32), adminToken: 't'.repeat(32) };
+
+const freeAddress = async (): Promise<string> => `127.0.0.1:${await freePort()}`;
+const eventually = <T>(read: () => Promise<T>) => expect.poll(read, { timeout: WAIT_TIMEOUT_MS });
+
+/** Returns a member that can be restarted with either program. */
+async function createMember(id: string, folder: string) {
+  const [listen, http] = [await freeAddress(), await freeAddress()];
+  let child: LibraryProcess<Api> | undefined;
+  return {
+    listen,
+    http,
+    async start(path: string, peers: string[]) {
+      await child?.kill();
+      child = new LibraryProcess<Api>({ path });
+      await child.call(
+        'open',
+        { ...SECRETS, id, listen, http, peers, data: join(folder, id) },
+        path === TODAY,
+      );
+    },
+    /** Runs today's command against this member, and returns all of its output. */
+    async smalti(...words: string[]) {
+      const { out, error } = await run(PROGRAM, [...words, '--http', http], {
+        SMALTI_TOKEN: SECRETS.adminToken,
+      });
+      return out + error;
+    },
+    async post(path: string, input: unknown = null) {
+      const response = await fetch(`http://${http}${path}`, { method: 'POST', body: JSON.stringify(input) });
+      return (await response.json()) as Record<string, unknown>;
+    },
+    [Symbol.asyncDispose]: async () => await child?.kill(),
+  };
+}
+
+it('an operator controls a service beside 0.6.0, through a rollback and another upgrade', {
+  timeout: 300_000,
+}, async () => {
+  using scratch = scratchFolder();
+  const old = join(releasedPackage(findRelease('0.6.0'), scratch.path), 'mailer-program.ts');
+  cpSync(TODAY, old);
+  await using a = await createMember('a', scratch.path);
+  await using b = await createMember('b', scratch.path);
+  const peers = [`a=${a.listen}`, `b=${b.listen}`];
+  const lead = (id: string) => eventually(() => a.smalti('transfer', id)).toContain(`${id} is the leader`);
+  const sent = async () => (await b.post('/queries/sent')).result;
+
+  // The old member follows.
+  await Promise.all([a.start(TODAY, peers), b.start(old, peers)]);
+  await lead('a');
+  await eventually(() => a.smalti('tasks')).toContain('@repeat/send/');
+  const [occurrence = ''] = /@repeat\/send\/\S+/.exec(await a.smalti('tasks')) ?? [];
+  expect(await a.smalti('hold-tasks')).toContain('warning: b runs release 0.6.0');
+  await b.post('/commands/plan', 'first');
+  expect((await a.post('/commands/plan', 1)).issues).toEqual([{ message: 'not a string', path: ['to'] }]);
+  expect((await b.post('/commands/plan', 1)).message).toContain('\nissues: ');
+  expect(await b.smalti('rows')).toContain('upgrade it');
+  expect(await sent()).toEqual([]);
+
+  // The old member leads.
+  await lead('b');
+  await eventually(sent).toEqual(['first']);
+  expect(await a.smalti('status', '--http', b.http)).toMatch(/tasks have been held.*\nwarning: b runs/);
+  expect(await a.smalti('release-tasks')).toContain('VERSION_MISMATCH');
+  expect(await a.smalti('command', 'send', '"second"', '--http', b.http)).toContain('was applied');
+  expect(await a.smalti('rows', 'sent')).toMatch(/second +true/);
+  const dump = join(scratch.path, 'dump.jsonl');
+  await b.smalti('dump', dump);
+  expect(readFileSync(dump, 'utf8')).toContain('{"map":"sent","key":"second","value":true}');
+
+  // After a rollback, tasks run despite the hold.
+  await a.start(old, peers);
+  await lead('a');
+  await a.post('/commands/plan', 'third');
+  await eventually(sent).toEqual(['first', 'second', 'third']);
+
+  // After another upgrade, the hold, the repetition and the audit log continue.
+  for (const member of [a, b]) await member.start(TODAY, peers);
+  await a.post('/commands/plan', 'waiting');
+  expect(await b.smalti('tasks')).toMatch(/waiting +send +pending.*\n\ntasks have been held.*\n$/);
+  expect(await a.smalti('audit')).toMatch(/command send +done/);
+  await b.smalti('release-tasks');
+  expect(await b.smalti('run-task', occurrence)).toContain('is due now');
+  await eventually(sent).toEqual(['digest', 'first', 'second', 'third', 'waiting']);
+});
