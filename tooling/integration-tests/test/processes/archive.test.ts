@@ -84,8 +84,8 @@ describe('a cluster with an archive in a bucket', { ...needs('seaweedfs'), timeo
     await until('the writes are archived', async () => {
       const elapsedMs = performance.now() - since;
       const { ageMs, index, logIndex } = await archiveOf(leader);
-      // The entry that records the agreement on a checkpoint follows it.
-      return (ageMs ?? Number.POSITIVE_INFINITY) < elapsedMs && (logIndex ?? 0) <= (index ?? 0) + 1;
+      // Two entries follow a checkpoint: the table of epochs, and the agreement.
+      return (ageMs ?? Number.POSITIVE_INFINITY) < elapsedMs && (logIndex ?? 0) <= (index ?? 0) + 2;
     });
   }
 
