@@ -238,8 +238,8 @@ export class ArchiveSource {
     const listed = await this.histories();
     for (const late of lateOldOf(listed))
       this.#warn(
-        'the archive has backups in layout 1 that were written after the switch to layout 2, as by a group that was rolled back to an ' +
-          `older release. They are read only with ${formatHistoryFlags([late])}`,
+        'the archive has backups in layout 1 that were written after the switch to layout 2, either by this cluster after a rollback to an ' +
+          `older release, or by a copy that runs one. They are read only with ${formatHistoryFlags([late])}`,
       );
     const histories = listed.filter((each) => matchesOf(each).length > 0);
     const [history] = histories;
@@ -359,14 +359,14 @@ async function defaultCluster(
         undefined,
         `is missing: ${conflict}; choose from ${await describeClusters(client)}`,
       );
-    warn(`${conflict}. --cluster selects that one`);
+    warn(`${conflict}. --cluster selects from ${await describeClusters(client)}`);
     return cluster;
   }
   const own = data === undefined ? undefined : await readClusterId(data);
   if (archived.has(own)) return own;
   const newest = (await listClusters(client, signal)).at(-1)?.cluster;
   warn(
-    `the archive has ${archived.size} clusters, and the configuration names none: this is ${newest}, which has the newest backup. --cluster selects another`,
+    `the archive has ${archived.size} clusters, and the configuration names none: this is ${newest}, which has the newest backup. --cluster selects from ${await describeClusters(client)}`,
   );
   return newest;
 }
