@@ -21,7 +21,10 @@ RUN apt-get update \
  && rm -r /var/lib/apt/lists/*
 COPY --from=build /usr/local/bin/node /usr/local/bin/
 COPY --from=build /app /usr/local/lib/smalti
+# The link in /node_modules lets a config module import `smalti`, wherever it is mounted.
 RUN ln -s ../lib/smalti/dist/smalti/bin/smalti.js /usr/local/bin/smalti \
+ && mkdir /node_modules \
+ && ln -s /usr/local/lib/smalti /node_modules/smalti \
  && groupadd --gid 1000 smalti \
  && useradd --uid 1000 --gid smalti --home-dir /data --shell /usr/sbin/nologin smalti \
  && install --directory --owner smalti --group smalti --mode 700 /data

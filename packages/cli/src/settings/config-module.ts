@@ -28,7 +28,10 @@ export async function withConfigModule(flags: Flags, environment: Environment = 
   try {
     config = await (await import(pathToFileURL(resolve(file)).href)).default;
   } catch (error) {
-    throw new UsageError(where, file, `cannot be imported: ${String(error)}`);
+    const advice = /Cannot find (package|module) '[@a-z][^':]*'/.test(String(error))
+      ? '. Install the package in the project of that module; docs/toolkit/services.md has the recipe for an image'
+      : '';
+    throw new UsageError(where, file, `cannot be imported: ${String(error)}${advice}`);
   }
   if (typeof config !== 'object' || config === null || Array.isArray(config)) {
     const rule = 'must have an object as its default export: export default { machine, plugins }';

@@ -36,3 +36,10 @@ it.each([
   if (name !== 'start' && name !== 'verify')
     expect(action.mock.calls[0]?.[0].plugins).toEqual({ strategies: [{ descriptor, name: 'mirror' }] });
 });
+
+it('advises installing a package that the module cannot find', async () => {
+  const [file, error] = [join(dir, 'lacking.mjs'), vi.fn()];
+  writeFileSync(file, "import 'a-missing-package';");
+  await runProgram(['start', '--config', file], {} as never, { out() {}, error });
+  expect(error.mock.calls.join()).toMatch(/a-missing-package.*Install the package.*recipe for an image/s);
+});

@@ -13,11 +13,10 @@ const NODE_IMAGE = 'docker.io/library/node:24-bookworm-slim';
 /** The path of Debian's trusted CA certificates. */
 const CA_BUNDLE = '/etc/ssl/certs/ca-certificates.crt';
 
-/** Builds the image from its Dockerfile. */
-export async function buildImage(): Promise<void> {
+/** Builds an image from this repository, by default the one with the `smalti` command. */
+export async function buildImage(tag = IMAGE, file = join(DEPLOY_DIRECTORY, 'Dockerfile')): Promise<void> {
   await buildBaseImages();
-  const file = join(DEPLOY_DIRECTORY, 'Dockerfile');
-  await build(IMAGE, root, `--file=${file}`, `--ignorefile=${file}.dockerignore`);
+  await build(tag, root, `--file=${file}`, `--ignorefile=${file}.dockerignore`);
 }
 
 export async function build(tag: string, context: string, ...more: readonly string[]): Promise<void> {

@@ -45,6 +45,8 @@ describe('the image', needs('podman', 'runc', 'mmdebstrap', 'namespaces'), () =>
       await until('it is healthy', async () => (await podman('healthcheck', 'run', name)) !== 'unhealthy');
       expect(await podman('exec', name, 'id', '--user')).toBe('1000');
       expect(await podman('exec', name, 'stat', '--format=%U %a', '/data')).toBe('smalti 700');
+      const importer = `echo "console.log(typeof (await import('smalti')).defineService)" > /tmp/a.mjs; node /tmp/a.mjs`;
+      expect(await podman('exec', name, 'sh', '-c', importer)).toBe('function');
       await podman('stop', '--time=15', name);
       expect(await podman('inspect', '--format={{.State.ExitCode}}', name)).toBe('0');
     } finally {
