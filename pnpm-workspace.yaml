@@ -43,6 +43,7 @@ catalog:
   "@types/express": 5.0.6
   "@types/express-session": 1.19.0
   "@types/node": 24.19.2
+  "@types/react": 19.3.4
   "@types/ws": 8.18.2
   "@vitest/coverage-v8": 5.1.1
   aws4fetch: 1.0.20
@@ -74,6 +75,8 @@ catalog:
   publint: 0.3.25
   rate-limit-redis: 6.0.1
   rate-limiter-flexible: 11.7.1
+  react: 19.3.1
+  react-dom: 19.3.1
   redis: 6.4.0
   redlock: 4.2.0
   rolldown: 1.2.19

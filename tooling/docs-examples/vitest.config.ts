@@ -1,3 +1,3 @@
 import { testsWith } from '@smalti/config/vitest';
 
-export default testsWith({ built: ['test/shop-nodes.thorough.test.ts'] });
+export default testsWith({ built: ['test/shop-nodes.thorough.test.ts', 'test/processes/*.test.ts'] });

@@ -42,8 +42,11 @@ async function showHall(name: string): Promise<void> {
     return element('seats').appendChild(button);
   }
 
-  // The live query yields after each change, and continues on another node if its node fails.
-  for await (const seats of client.live.seats()) {
+  // The store continues on another node if its node fails. After an error, such as that of a broken deploy, the next result replaces it.
+  const store = client.stores.seats();
+  store.subscribe(() => {
+    const { data: seats = [], error } = store.getSnapshot();
+    element('failure').textContent = error?.message ?? '';
     held = seats.filter(({ status }) => status === 'held').map(({ seat }) => seat);
     for (const { seat, status } of seats) {
       const button = document.getElementById(seat) ?? addSeat(seat);
@@ -52,7 +55,7 @@ async function showHall(name: string): Promise<void> {
       // Unlike `disabled`, this keeps the keyboard's focus on the button.
       button.ariaDisabled = String(status !== 'free');
     }
-  }
+  });
 }
 
 /** Runs `call` on a click, one call at a time, and shows its text or its error. */

@@ -1,0 +1,92 @@
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { freePort } from '@smalti/config/free-port';
+import { needs } from '@smalti/config/requirements';
+import { silentLogger } from '@smalti/core';
+import { TestBrowser } from '@smalti/integration-tests/browser';
+import { build } from 'rolldown';
+import { defineService, mapOf, openSmalti } from 'smalti';
+import { expect, it, onTestFinished, vi } from 'vitest';
+
+/** Serves the page with React's development build, in which StrictMode mounts each component twice. Returns its origin. */
+async function servePage(): Promise<string> {
+  const { output } = await build({
+    input: join(import.meta.dirname, 'react-page.js'),
+    platform: 'browser',
+    transform: { define: { 'process.env.NODE_ENV': '"development"' } },
+    write: false,
+    output: { codeSplitting: false },
+  });
+  const html = '<!doctype html><main></main><script type="module" src="/page.js"></script>';
+  const server = createServer(({ url }, response) => {
+    response.setHeader('content-type', url === '/page.js' ? 'text/javascript' : 'text/html');
+    response.end(url === '/page.js' ? output[0].code : html);
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+function defineBoard(format: (title: string) => string) {
+  return defineService({
+    name: 'example.com/board',
+    state: { titles: mapOf<string>() },
+    commands: { save: ({ titles }, title: string) => void titles.set('todo', title) },
+    queries: { title: ({ titles }, { column }: { column: string }) => format(titles.get(column) ?? 'empty') },
+  });
+}
+
+it('a React page under StrictMode recovers from a bad row and a broken deploy, without a reload', {
+  ...needs('chromium'),
+  timeout: 180_000,
+}, async () => {
+  const origin = await servePage();
+  const data = mkdtempSync(join(tmpdir(), 'smalti-react-'));
+  const options = {
+    data,
+    http: `127.0.0.1:${await freePort()}`,
+    allowedOrigins: origin,
+    logger: silentLogger,
+  };
+  const format = vi.fn((title: string) => title.toUpperCase());
+  let member = await openSmalti({ ...options, machine: defineBoard(format) });
+  onTestFinished(() => member.close().finally(() => rmSync(data, { recursive: true })));
+  const deploy = async (machine: ReturnType<typeof defineBoard>) => {
+    await member.close();
+    member = await openSmalti({ ...options, machine });
+  };
+  await using browser = await TestBrowser.open();
+  const page = await browser.page(`${origin}/?node=${options.http}`);
+  const expectText = (text: string) =>
+    expect
+      .poll(() => page.locator('p').allTextContents(), { timeout: 30_000 })
+      .toEqual(Array(2).fill(expect.stringContaining(text)));
+
+  await expectText('EMPTY');
+  expect(await page.evaluate('mountCount')).toBe(4);
+  expect(format).toHaveBeenCalledOnce();
+  await page.evaluate('globalThis.isFirstLoad = true');
+
+  await member.commands.save(7 as never);
+  await expectText('toUpperCase is not a function');
+  await member.commands.save('corrected');
+  await expectText('CORRECTED');
+
+  await deploy(defineBoard((title) => title.repeat(-1)));
+  await expectText('the query title threw RangeError');
+  await deploy(defineBoard(format));
+  await expectText('CORRECTED');
+  await member.commands.save('still live');
+  await expectText('STILL LIVE');
+
+  await page.getByRole('button').click();
+  await expectText('EMPTY');
+  await page.evaluate('client.close()');
+  await expectText('close() was called');
+  expect(await page.evaluate('isFirstLoad')).toBe(true);
+  expect(browser.pageErrors).toEqual([]);
+});
