@@ -2,6 +2,10 @@
 import { binaryToBytes, fromCharCodes } from './binary-string.ts';
 import { MAX_VALUE_DEPTH, setOwn } from './value-codec.ts';
 
+// Every runtime has these functions, but the build of this package has no runtime's types.
+declare function btoa(binary: string): string;
+declare function atob(base64: string): string;
+
 /** A message quotes at most this many characters of a literal or a key. */
 const MAX_QUOTED_LENGTH = 60;
 /** Every integer with fewer digits is a safe one. */
