@@ -104,6 +104,19 @@ describe('forgetting a history', () => {
     }
   });
 
+  it("warns that a copy includes a stopped original's backups, until the original has run", async () => {
+    const original = new Leader();
+    await original.save();
+    const copy = original.elect('staging');
+    await copy.save();
+    expect((await plan(copy, copy.name)).warnings).toEqual([
+      `no backup of cluster ${CLUSTER} will remain`,
+      expect.stringMatching(/written by production, staging\. .* start the original first/),
+    ]);
+    await original.elect().flush();
+    expect((await plan(copy, copy.name)).warnings).toEqual([]);
+  });
+
   it('leaves nothing of the only history', async () => {
     const leader = new Leader();
     await leader.save();
@@ -128,6 +141,14 @@ describe('forgetting objects of layout 1', () => {
       if (!isDone) await forget(leader, null);
       expect([leader.keys(OLD_KEY), await leader.verifiedRanges()]).toEqual([[], [[6, 7]]]);
     }
+  });
+
+  it('names the old history that remains after its heir is forgotten', async () => {
+    const leader = await upgrade();
+    const planned = await plan(leader, leader.name);
+    await planned.run(signal);
+    const { name } = await leader.history();
+    expect(planned.warnings).toEqual([expect.stringContaining(`will remain as history ${name}`)]);
   });
 
   it.each(['ends/', /^v2.*packs/])('is refused without %s', async (lost) => {

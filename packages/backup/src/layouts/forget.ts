@@ -7,6 +7,7 @@ import {
   listEpochs,
   PLACEHOLDER_BODY,
   probeKey,
+  readLabels,
 } from '../ancestry/epoch-objects.ts';
 import { type Placed, startOf } from '../ancestry/lines.ts';
 import { type ArchiveClient, forEachConcurrently, sleep } from '../archive/archive-client.ts';
@@ -28,7 +29,7 @@ import {
   restorableSpans,
 } from '../download/history-part.ts';
 import { listOldObjects, MIN_ACTIVE_MS } from './location.ts';
-import { type ClusterSurvey, type OldHistory, precedesEnd, surveyCluster } from './reader.ts';
+import { type ClusterSurvey, type OldHistory, partsOf, precedesEnd, surveyCluster } from './reader.ts';
 
 /** A leader checks for probes once a minute, so it has two chances to answer within this time. */
 const PROBE_WAIT_MS = 150_000;
@@ -44,6 +45,8 @@ export interface ForgetPlan {
   readonly sharedBytes: number;
   /** The ranges that the target can restore now. */
   readonly ranges: readonly RestorableRange[];
+  /** The consequences that the target's name does not suggest. */
+  readonly warnings: readonly string[];
   /**
    * Deletes those of `keys` that still belong to the target alone. For a history in layout 2, it first waits 150 seconds for a writer.
    * @throws SmaltiError `BAD_OPTION` if the history is still written; `ARCHIVE_FAILED`.
@@ -69,7 +72,8 @@ export async function planForget(
   target: ForgetTarget,
   signal: AbortSignal,
 ): Promise<ForgetPlan> {
-  const planned = await select(client, cluster, target, signal);
+  const survey = await surveyCluster(client, cluster, signal);
+  const planned = await select(client, cluster, survey, target, signal);
   const keys = new Set(planned.steps.flat());
   if (keys.size === 0)
     throw refusal(
@@ -94,13 +98,20 @@ export async function planForget(
     bytes: sizeOf(keys),
     sharedBytes: sizeOf(new Set(planned.parts.flatMap(keysOf).filter((key) => !keys.has(key)))),
     ranges: mergeSpans(planned.parts.flatMap((part) => restorableSpans(part, part.checkpoints, 'warm'))),
+    warnings: await findWarnings(client, cluster, survey, planned, signal),
     async run(stop) {
       const { current } = planned;
       if (current !== undefined)
         return await whenUnwritten(client, cluster, current, stop, (history) =>
           deleteSelected(selectCurrent(cluster, history), stop),
         );
-      const selection = await select(client, cluster, target, stop);
+      const selection = await select(
+        client,
+        cluster,
+        await surveyCluster(client, cluster, stop),
+        target,
+        stop,
+      );
       const { writtenAt = -Infinity } = selection;
       if (client.ports.clock.wallNow() - writtenAt < MIN_ACTIVE_MS)
         throw refusal(
@@ -110,6 +121,43 @@ export async function planForget(
       await deleteSelected(selection, stop);
     },
   };
+}
+
+/** The archive cannot tell a stopped original from its copy's past, so the operator must see whose backups a plan deletes. */
+async function findWarnings(
+  client: ArchiveClient,
+  cluster: ClusterId,
+  { histories, old }: ClusterSurvey,
+  { current, steps }: Selection,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const keys = new Set(steps.flat());
+  const warnings: string[] = [];
+  const checkpoints = histories.flatMap(partsOf).flatMap((part) => part.checkpoints);
+  if (checkpoints.length > 0 && checkpoints.every((each) => keys.has(manifestKey(each))))
+    warnings.push(`no backup of cluster ${cluster} will remain`);
+  if (current === undefined) return warnings;
+  const ids = new Set([
+    ...current.checkpoints.filter((each) => keys.has(manifestKey(each))).map(({ epoch }) => epoch),
+    ...current.segments.filter((each) => keys.has(segmentKey(each))).map(({ parent }) => parent),
+  ]);
+  const epochs = current.line.epochs.filter(({ id }) => ids.has(id));
+  if (epochs.some(({ id }) => id !== current.line.tip.epoch)) {
+    const hosts = new Set<string>();
+    await forEachConcurrently(epochs, async (epoch) => {
+      const labels = await readLabels(client, cluster, [epoch], signal);
+      if (labels !== null) hosts.add(labels.host);
+    });
+    warnings.push(
+      `this deletes backups that were written by ${[...hosts].sort().join(', ') || 'unknown hosts'}. If history ${current.name} is a copy, and its original has archived nothing since the copy was made, they include the original's backups: start the original first, and wait until smalti verify --list shows both histories`,
+    );
+  }
+  for (const { history, heirs } of old)
+    if (heirs.length === 1 && heirs[0] === current)
+      warnings.push(
+        `its backups in layout 1 will remain as history ${history.name}, which needs a second smalti forget`,
+      );
+  return warnings;
 }
 
 /** Asks the running leaders for their positions. Unless one of them writes the history, this calls `work` with a new listing of it. */
@@ -158,10 +206,10 @@ async function whenUnwritten(
 async function select(
   client: ArchiveClient,
   cluster: ClusterId,
+  survey: ClusterSurvey,
   target: ForgetTarget,
   signal: AbortSignal,
 ): Promise<Selection> {
-  const survey = await surveyCluster(client, cluster, signal);
   if (target === 'old-layout') return await selectOldLayout(client, survey, signal);
   // An earlier epoch's name is not accepted. Once its history is deleted, it would select the one that has branched from it.
   const current = survey.current.find(({ name }) => name === target.history);

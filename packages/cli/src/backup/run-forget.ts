@@ -30,6 +30,7 @@ export async function runForget(settings: ForgetSettings, output: Output): Promi
   const subject = `${history === null ? 'layout 1' : `history ${history}`} of cluster ${cluster}`;
   const print = (text: string): void => (json ? undefined : output.out(`${text}\n`));
   print(`${location}: ${subject}\n${showPlan(plan)}`);
+  for (const warning of plan.warnings) output.error(`warning: ${warning}\n`);
   if (yes) {
     if (history !== null)
       print('checking that no node still writes this history, which can take three minutes');
