@@ -4,6 +4,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { type ArchivedHistory, chunkArchive } from '../src/index.ts';
 import { DAY, HOUR, KEEP_LITTLE, Leader } from './leader.ts';
 import { CLUSTER, START_TIME, signal } from './replica.ts';
+import type { Checkpoint } from './support.ts';
 
 const OLD_KEY = /^(v1|log)\//;
 const NEIGHBOUR = 'ab'.repeat(16);
@@ -99,6 +100,9 @@ describe('the choice of the layout', () => {
       layout: 1,
       waitsFor: expect.stringContaining('access denied'),
     });
+    const { manifest } = leader.checkpoints.at(-1) as Checkpoint;
+    const source = await chunkArchive(leader.client).open(CLUSTER, manifest.root, signal, () => {});
+    expect(source.plan([manifest.root], Infinity)).toHaveLength(1);
   });
 
   it.each([1, 5])('is 1 on a copy whose original has archived %i more entries', async (count) => {
@@ -145,6 +149,31 @@ describe('the handover', () => {
       expect(await next.histories()).toMatchObject([{ lateOld: null }]);
       expect([await next.verifiedRanges(), next.keys('ends/').length]).toEqual([[[2, next.commit]], 1]);
     }
+  });
+
+  it('is not repeated by a restarted leader that has not applied the end yet', async () => {
+    const first = await upgrade();
+    const index = await first.save();
+    const keys = first.keys(OLD_KEY);
+    first.write(3);
+    const next = first.elect();
+    next.stoppedAt = index;
+    await next.flush();
+    next.stoppedAt = null;
+    await next.flush();
+    expect(await next.histories()).toMatchObject([{ lateOld: null }]);
+    expect([next.keys(OLD_KEY), await next.verifiedRanges()]).toEqual([keys, [[2, next.commit]]]);
+  });
+
+  it.each([0, 1])('replaces a new checkpoint whose pack %i is corrupt', async (position) => {
+    const leader = await upgrade(undefined, { packBytes: 512 });
+    const put = leader.archive.put.bind(leader.archive);
+    let left = position;
+    leader.archive.put = (key, bytes, stop) =>
+      put(key, key.includes('packs/') && left-- === 0 ? bytes.map((byte) => ~byte) : bytes, stop);
+    await leader.save();
+    expect(leader.warnings).toEqual([expect.stringContaining('uploading a full copy')]);
+    expect([leader.keys(/^v2.*manifests/).length, leader.keys('ends/').length]).toEqual([1, 1]);
   });
 
   it('keeps every write restorable while the new checkpoint fails', async () => {

@@ -26,6 +26,7 @@ const DELETE_AFTER_MS = 300_000;
 /** Stores the epochs of a leader's log, and compares its line with the other lines in the archive. */
 export class EpochKeeper implements HistoryKeeper {
   readonly layout = 2;
+  replacesOldLayout = false;
   /** The node's latest term as leader. */
   leadership: Leadership;
   readonly #client: ArchiveClient;

@@ -1,4 +1,4 @@
-import type { ChunkArchive } from '@smalti/core';
+import { type ChunkArchive, SmaltiError } from '@smalti/core';
 import type { ArchiveClient } from '../archive/archive-client.ts';
 import { type Generation, listGenerations } from '../archive/layout.ts';
 import { readManifestObject } from '../archive/objects.ts';
@@ -10,7 +10,11 @@ export function chunkArchive(client: ArchiveClient): ChunkArchive {
     async open(cluster, root, signal, progress) {
       const hasRoot = ({ checkpoints }: Generation): boolean =>
         checkpoints.some((each) => each.root === root);
-      const current = await listGenerations(client, 2, cluster, signal);
+      const current = await listGenerations(client, 2, cluster, signal).catch((error: unknown) => {
+        // The credentials may cover only layout 1. If they are wrong, the next listing fails too.
+        if (!(error instanceof SmaltiError) || error.retryable) throw error;
+        return [];
+      });
       progress();
       const old = current.some(hasRoot) ? [] : await listGenerations(client, 1, cluster, signal);
       progress();

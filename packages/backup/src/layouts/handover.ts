@@ -8,10 +8,10 @@ import {
   type Position,
 } from '../ancestry/epoch-objects.ts';
 import type { Leadership } from '../ancestry/leadership.ts';
+import { Line } from '../ancestry/lines.ts';
 import type { ArchiveClient } from '../archive/archive-client.ts';
-import { type ArchivedCheckpoint, manifestKey } from '../archive/layout.ts';
+import { manifestKey } from '../archive/layout.ts';
 import { shortName } from '../archive/log-layout.ts';
-import { CheckpointDownload } from '../download/checkpoint-download.ts';
 import { listOldObjects } from './location.ts';
 import { surveyCluster } from './reader.ts';
 
@@ -35,6 +35,8 @@ export class Handover {
   /** The calendar time of the recorded end, while old objects may remain. */
   #endedAt: number | null = null;
   #nextSurveyAt = 0;
+  /** The index of a recorded end that descended from the applied entry at the last inspection, or 0. */
+  #endAhead = 0;
   /** The key of a manifest that `smalti forget --old-layout` would delete. */
   #expiredKey: string | null = null;
 
@@ -48,18 +50,34 @@ export class Handover {
     return this.#expiredKey !== null;
   }
 
-  /** Finds out from the archive whether a handover is needed. */
-  async inspect(signal: AbortSignal): Promise<void> {
+  /**
+   * Finds out from the archive whether a handover is needed. Returns false if the leader must first apply more of its log, which shows
+   * whether a recorded end is its own or a copy's.
+   */
+  async inspect(signal: AbortSignal): Promise<boolean> {
     const [client, { cluster }] = [this.#client, this.#leadership.source];
-    if ((await listOldObjects(client, cluster, signal)).length === 0) return;
+    const index = this.#leadership.ancestry.current()?.index ?? 0;
+    const isInTerm = await this.#leadership.isInTerm({ index });
+    if (!isInTerm && index < this.#endAhead) return false;
+    if ((await listOldObjects(client, cluster, signal)).length === 0) return true;
     const { checkpoints, bridges, ends } = await listObjects(client, cluster, signal);
     const line = this.#keeper.ownLine();
     const end = ends.findLast((each) => line?.contains(each));
-    if (end !== undefined) return this.#noteEnd(end);
+    if (end !== undefined) {
+      this.#noteEnd(end);
+      return true;
+    }
+    if (!isInTerm && line !== null) {
+      const { epochs } = await this.#keeper.listEpochs(signal);
+      const known = new Map(epochs.map((each) => [each.id, each]));
+      this.#endAhead = ends.find((each) => new Line(each, known).contains(line.tip))?.index ?? 0;
+      if (this.#endAhead > 0) return false;
+    }
     // A history that has a checkpoint but no bridge began in layout 2, so the old objects are not its past.
     this.needsCheckpoint =
       bridges.some((each) => line?.contains(each)) || !checkpoints.some((each) => line?.contains(each));
     this.writesOldLog = this.needsCheckpoint;
+    return true;
   }
 
   /** Call it after an upload of the old log. Later checkpoints get a bridge too, because after a gap that log names only those. */
@@ -77,11 +95,6 @@ export class Handover {
           signal,
         );
     }
-  }
-
-  async verify(checkpoint: ArchivedCheckpoint, signal: AbortSignal): Promise<void> {
-    await (await CheckpointDownload.open(this.#client, checkpoint, signal)).verify();
-    this.needsCheckpoint = false;
   }
 
   /**

@@ -117,7 +117,7 @@ export class ArchiveWriter {
     const obstacle = await this.#trySwitch(applied, signal);
     this.#waitsFor = obstacle?.reason ?? null;
     if (obstacle === null) {
-      await this.#handover.inspect(signal);
+      if (!(await this.#handover.inspect(signal))) return false;
       const hasChanged = this.#layout === 1 || applied.epochs.length === 0;
       this.#layout = 2;
       return hasChanged;
@@ -187,11 +187,12 @@ export class ArchiveWriter {
       const message = `${this.#client.location}: the backup has not begun, because ${this.#waitsFor ?? 'the leader has not applied its log yet'}`;
       throw new SmaltiError('ARCHIVE_FAILED', message, { retryable: true });
     }
+    this.#keeper.replacesOldLayout = handover.needsCheckpoint;
     if (!handover.writesOldLog) return await this.#uploaders[this.#layout].upload(upload);
     await this.log.upload(signal);
     await handover.storeBridges(manifest, signal);
     const checkpoint = await this.#uploaders[2].upload({ ...upload, expectsBackups: false });
-    if (handover.needsCheckpoint) await handover.verify(checkpoint, signal);
+    handover.needsCheckpoint = false;
     this.#logs[2].refresh();
     await this.log.upload(signal);
     return checkpoint;

@@ -247,7 +247,7 @@ export class CheckpointUploader {
     const tree = await this.#writePacks(generation, upload);
     const packs = (await this.#findArchivedPacks(generation, tree, upload)) ?? tree.packs;
     const isIntact =
-      (await isReadable(this.#verifyRandomPack(packs, upload))) &&
+      (await isReadable(this.#verifyPacks(packs, upload))) &&
       /* mark: packs-are-readable */ (await isReadable(this.#packs.probe(packs, signal)));
     const checkpoint = isIntact ? await this.#writeManifest(generation, root, packs, upload) : null;
     const isStored =
@@ -427,10 +427,12 @@ export class CheckpointUploader {
     await this.#packs.load(generation, others, signal);
   }
 
-  /** Reads one random pack back, because a corrupt pack would spoil every later checkpoint of its generation. */
-  #verifyRandomPack(packs: readonly Pack[], { signal, pace }: ResolvedUpload): Promise<boolean> {
+  /** Reads one random pack back, or all of them, because a corrupt pack would spoil every later checkpoint of its generation. */
+  async #verifyPacks(packs: readonly Pack[], { signal, pace }: ResolvedUpload): Promise<boolean> {
     const pack = packs[Math.floor(this.#client.ports.random.next() * packs.length)] as Pack;
-    return this.#packs.verify(pack, signal, pace);
+    for (const each of this.#historyKeeper.replacesOldLayout ? packs : [pack])
+      if (!(await this.#packs.verify(each, signal, pace))) return false;
+    return true;
   }
 
   /** Deletes expired objects. A failed deletion does not fail the upload. The next upload deletes the rest. */
