@@ -11,7 +11,8 @@ const MAX_QUOTED_LENGTH = 60;
 /** Every integer with fewer digits is a safe one. */
 const LONG_DIGITS = /\d{16}/;
 const INTEGER = /^-?\d+$/;
-const ISO_TIME = /^((?:\d{4}|[+-]\d{6})-\d\d-(\d\d))T\d\d:\d\d(?::\d\d(?:\.\d{1,3}0*)?)?(?:Z|[+-]\d\d:\d\d)$/;
+const ISO_TIME =
+  /^((?:\d{4}|[+-]\d{6})-\d\d-(\d\d))[T ]\d\d:\d\d(?::\d\d(?:\.\d{1,3}0*)?)?(?:Z|[+-]\d\d:?\d\d)$/;
 const SPECIAL_NUMBERS: readonly unknown[] = ['NaN', 'Infinity', '-Infinity', '-0'];
 
 /** Each tag's `read` returns null for content that is not what the tag `needs`. */
@@ -129,9 +130,10 @@ function readBytes(content: unknown): Uint8Array | null {
 function readDate(content: unknown): Date | null {
   if (content === null) return new Date(Number.NaN);
   const [text = '', date, day] = (typeof content === 'string' && ISO_TIME.exec(content)) || [];
+  const time = Date.parse(text.replace(' ', 'T'));
   // JavaScript reads 30 February as a day in March.
-  const isValid = new Date(`${date}T00:00Z`).getUTCDate() === Number(day) && !Number.isNaN(Date.parse(text));
-  return isValid ? new Date(text) : null;
+  const isValid = new Date(`${date}T00:00Z`).getUTCDate() === Number(day) && !Number.isNaN(time);
+  return isValid ? new Date(time) : null;
 }
 
 function showPath(path: readonly string[]): string {

@@ -24,6 +24,11 @@ describe('tagged JSON', () => {
     );
   });
 
+  it.each(['2027-01-03 00:00:00Z', '2027-01-03T05:30+0530', '2027-01-02T19:00:00.000000-05:00'])(
+    'reads the time %s',
+    ($date) => expect(fromTagged({ $date })).toEqual(new Date('2027-01-03')),
+  );
+
   it('reads a tag at the greatest depth that a store holds', () => {
     expect(() => encodeStored(read(`${'['.repeat(64)}{"$bigint":"1"}${']'.repeat(64)}`))).not.toThrow();
   });

@@ -1,11 +1,10 @@
 import { BackupFile } from '../backup-file/backup-file.ts';
 
-/** A run is written to disk once its rows need this much memory. The readers of all runs later share as much. */
+/** A run is written to disk once its rows have this size. */
 const RUN_BYTES = 16 * 1024 * 1024;
-/** A row needs this much memory besides its key and value. */
-const ROW_OVERHEAD_BYTES = 96;
-const MIN_READ_BYTES = 4 * 1024;
-/** On disk, a row starts with the lengths of its key and value as two u32, and its sequence number as a double. */
+/** The merge buffers this much of each run, which is 0.2 % of all rows. */
+const READ_BYTES = 32 * 1024;
+/** An encoded row starts with the lengths of its key and value as two u32, and its sequence number as a double. */
 const ROW_HEAD_BYTES = 16;
 
 /** The key and the value are binary strings. */
@@ -23,7 +22,9 @@ export class RowSorter {
   readonly #runBytes: number;
   readonly #runs: [from: number, to: number][] = [];
   #file: BackupFile | null = null;
-  #rows: SequencedRow[] = [];
+  /** The open run is encoded in this reused buffer. As objects, its rows would make the heap grow to many times their size. */
+  #buffer = Buffer.alloc(0);
+  #offsets: number[] = [];
   #bytes = 0;
 
   constructor(runBytes = RUN_BYTES) {
@@ -32,24 +33,34 @@ export class RowSorter {
 
   /** The caller bounds the memory by awaiting {@link spillIfFull} regularly. */
   add(key: string, sequence: number, value: string): void {
-    this.#rows.push({ key, sequence, value });
-    this.#bytes += key.length + value.length;
+    const at = this.#bytes;
+    this.#bytes += ROW_HEAD_BYTES + key.length + value.length;
+    if (this.#bytes > this.#buffer.length)
+      this.#buffer = Buffer.concat([this.#buffer], Math.ceil(1.5 * this.#bytes));
+    this.#buffer.writeUInt32LE(key.length, at);
+    this.#buffer.writeUInt32LE(value.length, at + 4);
+    this.#buffer.writeDoubleLE(sequence, at + 8);
+    this.#buffer.write(key, at + ROW_HEAD_BYTES, 'latin1');
+    this.#buffer.write(value, at + ROW_HEAD_BYTES + key.length, 'latin1');
+    this.#offsets.push(at);
     this.size += 1;
   }
 
   async spillIfFull(): Promise<void> {
-    if (this.#bytes + this.#rows.length * ROW_OVERHEAD_BYTES >= this.#runBytes) await this.#spill();
+    if (this.#bytes < this.#runBytes) return;
+    this.#file ??= await BackupFile.temporary('the sorted rows');
+    this.#runs.push([this.#file.length, this.#file.length + this.#bytes]);
+    await this.#file.append(this.#closeRun());
   }
 
+  /** Yields all rows, once. */
   async *sorted(): AsyncGenerator<SequencedRow, undefined> {
-    if (this.#file === null) return void (yield* this.#rows.sort(compareRows));
-    await this.#spill();
-    const readBytes = Math.max(MIN_READ_BYTES, Math.floor(this.#runBytes / this.#runs.length));
+    const last = this.#closeRun();
+    this.#buffer = Buffer.alloc(0);
     const readers: RunReader[] = [];
-    for (const [from, to] of this.#runs) {
-      const reader = new RunReader(this.#file, from, to, readBytes);
-      if (await reader.readKey()) insertDescending(readers, reader);
-    }
+    const all = this.#runs.map(([from, to]) => new RunReader(this.#file as BackupFile, from, to));
+    all.push(new RunReader({ read: async (offset) => last.subarray(offset) }, 0, last.length));
+    for (const reader of all) if (await reader.readKey()) insertDescending(readers, reader);
     for (let reader = readers.pop(); reader !== undefined; reader = readers.pop()) {
       yield { key: reader.key, sequence: reader.sequence, value: await reader.readValue() };
       if (await reader.readKey()) insertDescending(readers, reader);
@@ -60,21 +71,20 @@ export class RowSorter {
     await this.#file?.close();
   }
 
-  async #spill(): Promise<void> {
-    this.#file ??= await BackupFile.temporary('the sorted rows');
-    const run = Buffer.allocUnsafe(this.#bytes + this.#rows.length * ROW_HEAD_BYTES);
-    let at = 0;
-    for (const { key, sequence, value } of this.#rows.sort(compareRows)) {
-      at = run.writeUInt32LE(key.length, at);
-      at = run.writeUInt32LE(value.length, at);
-      at = run.writeDoubleLE(sequence, at);
-      at += run.write(key, at, 'latin1');
-      at += run.write(value, at, 'latin1');
-    }
-    this.#rows = [];
+  /** Returns the sorted rows of the open run, and begins the next run. */
+  #closeRun(): Buffer {
+    const [rows, run] = [this.#buffer, Buffer.allocUnsafe(this.#bytes)];
+    let length = 0;
+    for (const at of this.#offsets.sort((a, b) => compareEncoded(rows, a, b)))
+      length += rows.copy(
+        run,
+        length,
+        at,
+        at + ROW_HEAD_BYTES + rows.readUInt32LE(at) + rows.readUInt32LE(at + 4),
+      );
+    this.#offsets = [];
     this.#bytes = 0;
-    this.#runs.push([this.#file.length, this.#file.length + run.length]);
-    await this.#file.append(run);
+    return run;
   }
 }
 
@@ -82,18 +92,16 @@ export class RowSorter {
 class RunReader implements SortKey {
   key = '';
   sequence = 0;
-  readonly #file: BackupFile;
+  readonly #file: Pick<BackupFile, 'read'>;
   readonly #end: number;
-  readonly #readBytes: number;
   #offset: number;
   #valueLength = 0;
   #ahead: Buffer = Buffer.alloc(0);
 
-  constructor(file: BackupFile, from: number, to: number, readBytes: number) {
+  constructor(file: Pick<BackupFile, 'read'>, from: number, to: number) {
     this.#file = file;
     this.#offset = from;
     this.#end = to;
-    this.#readBytes = readBytes;
   }
 
   /** Returns false at the end of the run. */
@@ -114,7 +122,7 @@ class RunReader implements SortKey {
     const bytes =
       length <= this.#ahead.length
         ? this.#ahead
-        : asBuffer(await this.#file.read(this.#offset, Math.max(length, this.#readBytes)));
+        : asBuffer(await this.#file.read(this.#offset, Math.max(length, READ_BYTES)));
     this.#offset += length;
     this.#ahead = bytes.subarray(length);
     return bytes.subarray(0, length);
@@ -124,6 +132,15 @@ class RunReader implements SortKey {
 /** Returns a view, without copying the bytes. */
 export function asBuffer({ buffer, byteOffset, length }: Uint8Array): Buffer {
   return Buffer.from(buffer, byteOffset, length);
+}
+
+/** Compares the encoded rows at two offsets, like {@link compareRows}. */
+function compareEncoded(rows: Buffer, a: number, b: number): number {
+  const [lengthA, lengthB] = [rows.readUInt32LE(a), rows.readUInt32LE(b)];
+  const end = ROW_HEAD_BYTES + Math.min(lengthA, lengthB);
+  for (let i = ROW_HEAD_BYTES; i < end; i++)
+    if (rows[a + i] !== rows[b + i]) return (rows[a + i] as number) - (rows[b + i] as number);
+  return lengthA - lengthB || rows.readDoubleLE(a + 8) - rows.readDoubleLE(b + 8);
 }
 
 function compareRows(a: SortKey, b: SortKey): number {
