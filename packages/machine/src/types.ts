@@ -248,7 +248,7 @@ export interface MachineDefinition<Commands = unknown, Queries = unknown> {
 
 /** Calls a command or query. A caller may omit an optional input. */
 export type CallFunction<Input, Options, Result> = {
-  // Overloads, a rest tuple or a conditional signature would break generic callers. As a method, it also accepts a stub without `void`.
+  /** Makes the call. It has one signature, which generic callers need, and is a method, so that a stub need not accept `void`. */
   // biome-ignore lint/suspicious/noConfusingVoidType: only `void` lets a caller omit the argument
   call(input: Input | (undefined extends Input ? void : never), options?: Options): Result;
 }['call'];
