@@ -15,20 +15,18 @@ const freeAddress = async (): Promise<string> => `127.0.0.1:${await freePort()}`
 const eventually = <T>(read: () => Promise<T>) => expect.poll(read, { timeout: WAIT_TIMEOUT_MS });
 
 /** Returns a member that can be restarted with either program. */
-async function createMember(id: string, folder: string) {
+async function createMember(folder: string) {
   const [listen, http] = [await freeAddress(), await freeAddress()];
+  const id = listen.replace(':', '-');
   let child: LibraryProcess<Api> | undefined;
   return {
+    id,
     listen,
     http,
     async start(path: string, peers: string[]) {
       await child?.kill();
       child = new LibraryProcess<Api>({ path });
-      await child.call(
-        'open',
-        { ...SECRETS, id, listen, http, peers, data: join(folder, id) },
-        path === TODAY,
-      );
+      await child.call('open', { ...SECRETS, listen, http, peers, data: join(folder, id) }, path === TODAY);
     },
     /** Runs today's command against this member, and returns all of its output. */
     async smalti(...words: string[]) {
@@ -51,18 +49,18 @@ it('an operator controls a service beside 0.6.0, through a rollback and another 
   using scratch = scratchFolder();
   const old = join(releasedPackage(findRelease('0.6.0'), scratch.path), 'mailer-program.ts');
   cpSync(TODAY, old);
-  await using a = await createMember('a', scratch.path);
-  await using b = await createMember('b', scratch.path);
-  const peers = [`a=${a.listen}`, `b=${b.listen}`];
+  await using a = await createMember(scratch.path);
+  await using b = await createMember(scratch.path);
+  const peers = [a.listen, b.listen];
   const lead = (id: string) => eventually(() => a.smalti('transfer', id)).toContain(`${id} is the leader`);
   const sent = async () => (await b.post('/queries/sent')).result;
 
   // The old member follows.
   await Promise.all([a.start(TODAY, peers), b.start(old, peers)]);
-  await lead('a');
+  await lead(a.id);
   await eventually(() => a.smalti('tasks')).toContain('@repeat/send/');
   const [occurrence = ''] = /@repeat\/send\/\S+/.exec(await a.smalti('tasks')) ?? [];
-  expect(await a.smalti('hold-tasks')).toContain('warning: b runs release 0.6.0');
+  expect(await a.smalti('hold-tasks')).toContain(`warning: ${b.id} runs release 0.6.0`);
   await b.post('/commands/plan', 'first');
   expect((await a.post('/commands/plan', 1)).issues).toEqual([{ message: 'not a string', path: ['to'] }]);
   expect((await b.post('/commands/plan', 1)).message).toContain('\nissues: ');
@@ -70,9 +68,9 @@ it('an operator controls a service beside 0.6.0, through a rollback and another 
   expect(await sent()).toEqual([]);
 
   // The old member leads.
-  await lead('b');
+  await lead(b.id);
   await eventually(sent).toEqual(['first']);
-  expect(await a.smalti('status', '--http', b.http)).toMatch(/tasks have been held.*\nwarning: b runs/);
+  expect(await a.smalti('status', '--http', b.http)).toMatch(/tasks have been held.*\nwarning: \S+ runs/);
   expect(await a.smalti('release-tasks')).toContain('VERSION_MISMATCH');
   expect(await a.smalti('command', 'send', '"second"', '--http', b.http)).toContain('was applied');
   expect(await a.smalti('rows', 'sent')).toMatch(/second +true/);
@@ -82,7 +80,7 @@ it('an operator controls a service beside 0.6.0, through a rollback and another 
 
   // After a rollback, tasks run despite the hold.
   await a.start(old, peers);
-  await lead('a');
+  await lead(a.id);
   await a.post('/commands/plan', 'third');
   await eventually(sent).toEqual(['first', 'second', 'third']);
 
