@@ -93,7 +93,7 @@ describe('the calls of a service over HTTP', () => {
     ['/queries/typeOf', '{ }', { result: 'undefined' }],
     ['/queries/typeOf', 'null', { result: 'undefined' }],
     ['/commands/draw', '{"a":1}', { status: 403, message: expect.stringContaining('schema') }],
-    ['/commands/release', '', { status: 403 }],
+    ['/commands/release', '', { status: 403, message: expect.stringContaining('smalti command') }],
     ['/commands/mail', '', { status: 403 }],
     ['/queries/%40list', '', { status: 403 }],
   ])('answers %s with the body %s', async (path, body, expected) => {

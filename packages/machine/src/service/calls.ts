@@ -25,8 +25,10 @@ export function stampOrigin(
     throw denied('only the leader creates the log entries of a service: call a command instead');
   const { name } = call;
   const operation = operationsOf(table, kind).get(name);
-  if (name.startsWith(HIDDEN_PREFIX) || operation?.internal)
-    throw denied(`the ${kind} ${name} is internal, so only members may call it`);
+  if (name.startsWith(HIDDEN_PREFIX) || operation?.internal) {
+    const advice = name.startsWith(HIDDEN_PREFIX) ? '' : ', and operators with smalti command';
+    throw denied(`the ${kind} ${name} is internal, so only members may call it${advice}`);
+  }
   if (kind === 'command' && table.actions.has(name))
     throw denied(`${name} is an action, so only a handler can schedule it: call a command instead`);
   const lacksSchema = operation !== undefined && operation.schema === undefined;

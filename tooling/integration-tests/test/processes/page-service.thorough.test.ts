@@ -56,7 +56,12 @@ it('an operator reads rows, calls handlers and controls tasks', {
   timeout: 120_000,
 }, async () => {
   const adminToken = 't'.repeat(32);
-  await using node = await openSmalti({ machine: board, adminToken, http: '127.0.0.1:0' });
+  await using node = await openSmalti({
+    machine: board,
+    adminToken,
+    http: '127.0.0.1:0',
+    logger: silentLogger,
+  });
   for (let id = 10; id < 40; id++) await node.commands.put([`card/${id}`, { due: new Date(id) }]);
   for (const key of [KEY, 'purge']) await node.commands.plan(key);
   await using browser = await TestBrowser.open();

@@ -34,6 +34,8 @@ export async function loadRows(map: string): Promise<void> {
     byId('rows').replaceChildren();
   }
   setText(byId('rows-title'), `Rows of ${shownName({ encodedName: map })}`);
+  // This page does not poll the hold, so its banner would go out of date.
+  showHold(null);
   byId('rows-locked').hidden = !isLocked;
   byId('rows-list').hidden = isLocked;
   if (!isLocked) await rowPager.load(`admin/rows?map=${map}&prefix=${target.prefix}&`);
@@ -86,7 +88,7 @@ export async function loadTasks(onlyFailed: boolean): Promise<void> {
   await taskPager.load(onlyFailed ? 'tasks?state=failed&' : 'tasks?');
 }
 
-/** Shows the banner of a hold on every page, and the buttons that set or release it. */
+/** Shows the banner of a hold, and the buttons that set or release it. */
 export function showHold(hold: TaskHold | null = null): void {
   byId('task-hold').hidden = hold === null;
   if (hold !== null) {
