@@ -46,7 +46,9 @@ export function toJsonRow([key, value]: StoredRow): JsonRow {
 /** @throws TypeError if the map's name or the value is invalid. */
 export function toStoredRow({ map, key, value }: JsonRow): StoredRow {
   if (!MEMBER_NAME_PATTERN.test(map.startsWith(HIDDEN_PREFIX) ? map.slice(1) : map))
-    throw new TypeError(`the map name ${JSON.stringify(map)} is invalid: use the name that state declares`);
+    throw new TypeError(
+      `the map name ${JSON.stringify(map)} is invalid: use the name that state declares, without spaces or combining accents`,
+    );
   return [encodeText(`${map}\0${key}`), encodeStored(fromTagged(value))];
 }
 

@@ -83,15 +83,21 @@ export function checkRow(line: Line): JsonRow {
   return checkFields('the row', line, ROW_FIELDS);
 }
 
-/** @param found the number of rows that were read for each map. */
-export function checkEnd(line: Line, found: ReadonlyMap<string, number>): void {
+/** For each map that was read, `found` has the number of rows, and `firstLines` the line of the first. */
+export function checkEnd(
+  line: Line,
+  found: ReadonlyMap<string, number>,
+  firstLines: ReadonlyMap<string, number>,
+): void {
   const { counts } = checkFields<{ counts: Record<string, number> }>('the end line', line, END_FIELDS);
   const listed = new Map(Object.entries(counts));
-  for (const map of [...found.keys(), ...listed.keys()]) {
+  // A mistyped name also makes the count of the intended map wrong, so unlisted maps come first.
+  const unlisted = [...found.keys()].filter((map) => !listed.has(map));
+  for (const map of [...unlisted, ...listed.keys()]) {
     const [actual = 0, expected = 0] = [found.get(map), listed.get(map)];
     if (actual !== expected)
       throw new RangeError(
-        `the end line counts ${expected} rows of the map ${map}, but the dump has ${actual}. If you added or removed rows on purpose, replace this line with ${formatEnd(found)}`,
+        `the end line counts ${expected} rows of the map ${map}, but the dump has ${actual}${listed.has(map) ? '' : `, from line ${firstLines.get(map)}`}. If you added or removed rows on purpose, replace this line with ${formatEnd(found)}`,
       );
   }
 }

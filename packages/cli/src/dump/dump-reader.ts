@@ -63,6 +63,7 @@ export class DumpReader {
   /** @throws SmaltiError `STORAGE_CORRUPT`. */
   async readRows(): Promise<void> {
     const counts = new Map<string, number>();
+    const firstLines = new Map<string, number>();
     for (;;) {
       const line = await this.#nextLine();
       if (line === null)
@@ -76,9 +77,10 @@ export class DumpReader {
           throw this.#error(
             `the dump has already ended in line ${endLine}: the line with the counts must be the last`,
           );
-        return this.#check(() => checkEnd(line, counts), endLine);
+        return this.#check(() => checkEnd(line, counts, firstLines), endLine);
       }
       const map = this.#check(() => this.#addRow(line));
+      if (!counts.has(map)) firstLines.set(map, this.#lineNumber);
       counts.set(map, (counts.get(map) ?? 0) + 1);
     }
   }
@@ -188,7 +190,8 @@ function parseLine(text: string): Record<string, unknown> {
   try {
     json = parseExactJson(text);
   } catch (error) {
-    const { message } = error as Error;
+    // V8 counts the lines of its input, which is always one line here.
+    const message = (error as Error).message.replace(/ \(line \d+ column \d+\)/, '');
     if (!(error instanceof SyntaxError)) throw new RangeError(`${message}, or as {"$bigint":"…"}`);
     if (text.includes('\r'))
       throw new TypeError('the lines end with CR alone: save the dump with LF or CRLF');

@@ -74,6 +74,10 @@ describe('the reader of dumps', () => {
     [/:7: the row has the unknown field "val"/, SAMPLE.replace('"value":12', '"val":12')],
     [/:7: .*2 rows of the map cards.*replace this line with .*"cards":1/, withLines(1, 2, 3, 4, 5, 7, 8)],
     [/:7: the dump is truncated/, withLines(1, 2, 3, 4, 5, 6, 7)],
+    [
+      /:8: .*map Cards, but the dump has 1, from line 6/,
+      SAMPLE.replace('cards","key":"b', 'Cards","key":"b'),
+    ],
     [/:8: invalid JSON.*truncated/, SAMPLE.slice(0, -20)],
   ])('reports %s', (message, dump) => expect(rewrite(dump)).rejects.toThrow(message));
 });
