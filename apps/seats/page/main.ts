@@ -47,6 +47,7 @@ async function showHall(name: string): Promise<void> {
   store.subscribe(() => {
     const { data: seats = [], error } = store.getSnapshot();
     element('failure').textContent = error?.message ?? '';
+    for (const id of ['seats', 'book']) element(id).style.visibility = error ? 'hidden' : '';
     held = seats.filter(({ status }) => status === 'held').map(({ seat }) => seat);
     for (const { seat, status } of seats) {
       const button = document.getElementById(seat) ?? addSeat(seat);

@@ -72,6 +72,8 @@ class QueryStore implements LiveStore<unknown> {
   #snapshot: LiveSnapshot<unknown> = LOADING;
   /** The encoded `data` of the snapshot; null if it has none. */
   #bytes: Uint8Array | null = null;
+  /** The last snapshot that has shown a failure of the ticket function. */
+  #ticketSnapshot: LiveSnapshot<unknown> | null = null;
   #subscriptionId = 0;
   /** Counts the subscriptions that have failed since the last reply on an open one. */
   #failureCount = 0;
@@ -126,8 +128,11 @@ class QueryStore implements LiveStore<unknown> {
 
   #checkLink(): void {
     const { ticketError, isServed } = this.#connection.link;
-    if (ticketError !== null) this.#publishError(ticketError);
-    else if (isServed && this.#retryTimer !== null) this.#request();
+    if (ticketError !== null) {
+      this.#publishError(ticketError);
+      this.#ticketSnapshot = this.#snapshot;
+    } else if (this.#snapshot === this.#ticketSnapshot) this.#publish(LOADING, null);
+    if (isServed && this.#retryTimer !== null) this.#request();
   }
 
   #request(): void {

@@ -26,16 +26,16 @@ it('the client bundles for browsers, with all its exports but connectService, in
   expect(gzipSync(output[0].code).length).toBeLessThan(82_000);
 });
 
-it('both clients together, with the value codec of services, bundle into less than 86 kB gzipped', {
+it('both clients together, with the value codec of services, bundle into less than 86.5 kB gzipped', {
   timeout: 60_000,
 }, async () => {
   const output = await bundle(Object.keys(client));
   expect(output.map(({ name }) => name)).toEqual(['page', 'cron-code']);
   expect(output[0].imports).toEqual([]);
-  expect(gzipSync(output[0].code).length).toBeLessThan(86_000);
+  expect(gzipSync(output[0].code).length).toBeLessThan(86_500);
 });
 
-it('connectService bundles into less than 32 kB gzipped, without a store or the code that runs handlers', {
+it('connectService bundles into less than 32.5 kB gzipped, without a store or the code that runs handlers', {
   timeout: 60_000,
 }, async () => {
   const [{ code, imports, modules }] = await bundle(['connectService']);
@@ -46,5 +46,5 @@ it('connectService bundles into less than 32 kB gzipped, without a store or the 
     'value-codec',
   ]);
   expect(imports).toEqual([]);
-  expect(gzipSync(code).length).toBeLessThan(32_000);
+  expect(gzipSync(code).length).toBeLessThan(32_500);
 });

@@ -159,8 +159,8 @@ describe('the error of a ticket function', () => {
     expect(await call).toMatchObject(error);
 
     ticket.mockResolvedValue('new');
+    listener.mockClear().mockImplementation(store.getSnapshot);
     await advance(10_000);
-    expect(store.getSnapshot()).toEqual(ROWS);
-    expect(listener).toHaveBeenCalledTimes(3);
+    expect(listener.mock.results.map(({ value }) => value)).toEqual([LOADING, ROWS]);
   });
 });

@@ -246,12 +246,19 @@ export interface MachineDefinition<Commands = unknown, Queries = unknown> {
   ): MachineQuery;
 }
 
-/** Calls a command or query. A caller may omit an optional input. */
+/** An input of the type `void` is optional already. */
+// biome-ignore lint/suspicious/noConfusingVoidType: this is the type of an unused input
+type WithoutVoid<Input> = unknown extends Input ? Input : void extends Input ? never : Input;
+
+/** Calls a command or query. A caller may omit an input that admits `undefined`. */
 export type CallFunction<Input, Options, Result> = {
-  /** Makes the call. It has one signature, which generic callers need, and is a method, so that a stub need not accept `void`. */
-  // biome-ignore lint/suspicious/noConfusingVoidType: only `void` lets a caller omit the argument
-  call(input: Input | (undefined extends Input ? void : never), options?: Options): Result;
-}['call'];
+  /** This signature serves a required input, and any input in generic code. */
+  required: (input: Input, options?: Options) => Result;
+  [optional: number]: (input?: Input, options?: Options) => Result;
+  // Generic code needs one plain signature, which overloads, a rest tuple and a conditional type lack. `any` selects the index signature,
+  // and TypeScript ignores that branch for as long as it cannot resolve the condition.
+  // biome-ignore lint/suspicious/noExplicitAny: see above
+}[undefined extends WithoutVoid<Input> ? any : 'required'];
 
 /** One async function for each declared command or query. */
 export type CallsOf<Declarations, Options> = {

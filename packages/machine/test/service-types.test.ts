@@ -122,6 +122,8 @@ describe('the types of a service', () => {
       return [calls.add(), calls.add('b'), calls.add(undefined), calls.read(), calls.parsed()];
     };
     expectTypeOf(use).returns.toEqualTypeOf<Promise<number>[]>();
+    expectTypeOf<Parameters<Calls['add']>[0]>().toEqualTypeOf<string | undefined>();
+    expectTypeOf<CallsOf<{ coerced: { schema: InputSchema } }, never>['coerced']>().toBeCallableWith();
     const stubs: Calls['add'][] = [async (key) => key?.length ?? 0, async (_: string | undefined) => 0];
     expectTypeOf(stubs).toBeArray();
   });
@@ -142,11 +144,17 @@ describe('the types of a service', () => {
       <D, N extends keyof D>(calls: CallsOf<D, 'o'>, name: N): CallsOf<D, 'o'>[N] =>
       (input, options) =>
         calls[name](input, options);
+    const passOn = <N extends keyof Both>(
+      calls: CallsOf<Both, 'o'>,
+      name: N,
+      input: Parameters<(typeof calls)[N]>[0],
+    ) => calls[name](input);
     const retry = <Input, Result>(call: (input: Input) => Result, input: Input) => call(input);
     const use = (calls: CallsOf<Both, 'o'>) => [
       callAny(calls, 'add', 1),
       callKnown(calls, 'add', undefined),
       wrap(calls, 'add')(),
+      passOn(calls, 'add', 1),
       retry(calls.add, 1),
     ];
     expectTypeOf(use).returns.toEqualTypeOf<Promise<number>[]>();

@@ -33,7 +33,7 @@ it('every caller of a service gets the issues of a schema, and a message without
       });
       await expect(call(5_000)).rejects.toMatchObject({ details: { issues: issuesOf(207) } });
     }
-    for (const message of ['no\nissues: [', 'no\nissues: [null]', 'no\nissues: 3'])
+    for (const message of ['bad title\nissues: []', 'invalid input for the form\nissues: [null]'])
       await expect(commands.refuse(message)).rejects.toMatchObject({ message });
   }
 });

@@ -21,7 +21,8 @@ export function splitIssues(rejection: RejectCommand): {
   readonly details: { readonly issues?: readonly InputIssue[] };
 } {
   const { reason, message } = rejection;
-  const start = reason === 'invalid-input' ? message.lastIndexOf(LINE_START) : -1;
+  const isFromSchema = reason === 'invalid-input' && message.startsWith('invalid input for the ');
+  const start = isFromSchema ? message.lastIndexOf(LINE_START) : -1;
   const issues = start < 0 ? null : parseIssues(message.slice(start + LINE_START.length));
   if (issues === null) return { cause: rejection, details: {} };
   return { cause: new RejectCommand(reason, message.slice(0, start)), details: { issues } };

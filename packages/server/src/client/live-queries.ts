@@ -10,6 +10,7 @@ import {
 } from '@smalti/core/internal';
 import { valueCodec } from '@smalti/machine/internal';
 import { readBriefStatus } from '@smalti/raft/internal';
+import { hideException } from '../shares/holder-privacy.ts';
 import type { Tenant } from '../shares/tenant.ts';
 import { isNodeFault, toCallError } from './call-codec.ts';
 import { BARRIER_QUERY, type ClientContext, type Outbox } from './client-context.ts';
@@ -37,6 +38,7 @@ interface LiveQueriesDeps {
   readonly group: ClientContext['group'];
   readonly outbox: Outbox;
   readonly tenant: Tenant;
+  readonly hasTicket: boolean;
   /** Removes the subscription of a query that has failed. */
   cancel(id: number): void;
 }
@@ -153,7 +155,8 @@ export class LiveQueries {
       this.#want(live);
     } else if (live.keepOpen && error.cause instanceof RejectCommand) {
       if (!this.#admitRun(live, readBriefStatus(group).applied.index)) return;
-      const digest = `rejected ${hashOf(JSON.stringify([error.cause.reason, error.message]))}`;
+      const { message } = this.#deps.hasTicket ? hideException(error) : error;
+      const digest = `rejected ${hashOf(JSON.stringify([error.cause.reason, message]))}`;
       if (this.#recordChange(live, digest)) outbox.fail(id, error, true);
     } else {
       cancel(id);

@@ -88,5 +88,6 @@ it('a React page under StrictMode recovers from a bad row and a broken deploy, w
   await page.evaluate('client.close()');
   await expectText('close() was called');
   expect(await page.evaluate('isFirstLoad')).toBe(true);
-  expect(browser.pageErrors).toEqual([]);
+  // Chromium logs each connection that a stopping node refuses.
+  expect(browser.pageErrors.filter((text) => !text.startsWith('WebSocket connection'))).toEqual([]);
 });

@@ -1,4 +1,5 @@
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { needs } from '@smalti/config/requirements';
 import { expect, it, onTestFinished } from 'vitest';
@@ -25,8 +26,17 @@ it('the image of the seat example books a seat without root, and keeps it throug
 }, async () => {
   await buildImage(IMAGE, DOCKERFILE);
   const name = `smalti-seats-${process.pid}`;
-  const secrets = ['KEY', 'PASSWORD', 'TICKET_KEY'].map((each) => `--env=SMALTI_${each}=${each.repeat(16)}`);
-  const flags = ['--id=n1', '--bootstrap', '--listen=127.0.0.1:9001', '--http=0.0.0.0:8001'];
+  const secrets = ['PASSWORD', 'TICKET_KEY'].map((each) => `--env=SMALTI_${each}=${each.repeat(16)}`);
+  const flags = [
+    '--id=n1',
+    '--bootstrap',
+    '--listen=127.0.0.1:9001',
+    '--http=0.0.0.0:8001',
+    '--key-file=/group.key',
+  ];
+  const folder = mkdtempSync(join(tmpdir(), 'smalti-seats-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  writeFileSync(join(folder, 'group.key'), 'k'.repeat(32));
   onTestFinished(async () => void (await podman('rm', '--force', '--time=0', '--volumes', name)));
   await podman(
     'run',
@@ -34,6 +44,7 @@ it('the image of the seat example books a seat without root, and keeps it throug
     '--network=none',
     '--read-only',
     `--name=${name}`,
+    `--volume=${folder}/group.key:/group.key:ro`,
     ...secrets,
     IMAGE,
     ...flags,
