@@ -131,10 +131,9 @@ export class ClientViews {
     this.#rights = rights;
     this.#tenant = rights.tenant;
     const { serviceHooks: service, group } = context;
-    const { tenant, hasTicket } = rights;
+    const { tenant } = rights;
     this.#liveQueries =
-      service &&
-      new LiveQueries({ service, group, outbox, tenant, hasTicket, cancel: (id) => this.cancel(id) });
+      service && new LiveQueries({ service, group, outbox, tenant, rights, cancel: (id) => this.cancel(id) });
   }
 
   /** True if the last {@link poll} has left work for which the ticket holder's share has no capacity now. */

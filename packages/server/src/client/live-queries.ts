@@ -38,7 +38,7 @@ interface LiveQueriesDeps {
   readonly group: ClientContext['group'];
   readonly outbox: Outbox;
   readonly tenant: Tenant;
-  readonly hasTicket: boolean;
+  readonly rights: { readonly hasTicket: boolean };
   /** Removes the subscription of a query that has failed. */
   cancel(id: number): void;
 }
@@ -155,7 +155,7 @@ export class LiveQueries {
       this.#want(live);
     } else if (live.keepOpen && error.cause instanceof RejectCommand) {
       if (!this.#admitRun(live, readBriefStatus(group).applied.index)) return;
-      const { message } = this.#deps.hasTicket ? hideException(error) : error;
+      const { message } = this.#deps.rights.hasTicket ? hideException(error) : error;
       const digest = `rejected ${hashOf(JSON.stringify([error.cause.reason, message]))}`;
       if (this.#recordChange(live, digest)) outbox.fail(id, error, true);
     } else {
