@@ -78,7 +78,8 @@ export class ActionCalls {
     if (!ArrayBuffer.isView(input)) throw input;
     // An action starts inside the watchdog, which must not terminate the code of the group.
     await null;
-    if (/* mark: call-after-abort */ isLate || this.#signal.aborted) {
+    const isOver = isLate || this.#signal.aborted;
+    if (/* mark: call-after-abort */ isOver) {
       const why = this.#signal.aborted
         ? 'has timed out, or its node has stopped leading: end the attempt when its signal aborts'
         : 'has ended: await every call before the action returns';

@@ -240,11 +240,11 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
   ): ReturnType<ServiceHooks['rows']> {
     const mapPrefix = `${encodeText(map)}\0`;
     const low = mapPrefix + encodeText(prefix);
-    const from = after === undefined ? low : `${mapPrefix}${encodeText(after)}\0`;
+    const last = after === undefined ? '' : mapPrefix + encodeText(after);
     return this.#readChecked(() => {
       const rows: [string, unknown][] = [];
       let bytes = 0;
-      for (const [key, value] of this.store.entries(from > low ? from : low, false)) {
+      for (const [key, value] of this.store.entries(last < low ? low : `${last}\0`, false)) {
         if (!key.startsWith(low)) break;
         if (rows.length >= limit || bytes >= MAX_PAGE_BYTES) return { rows, hasMore: true };
         rows.push([decodeText(key.slice(mapPrefix.length)), decodeStored(value)]);

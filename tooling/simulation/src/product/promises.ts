@@ -378,6 +378,18 @@ export const PROMISES = {
     conditions:
       'Attempts can overlap. After `maxAttempts`, which include those lost with a leader, the task waits for `scheduled.retry`.',
   },
+  'actions-call': {
+    subject: 'Services',
+    text: "An action's commands take effect at most once, and its queries see its earlier commands. A call that is made after the attempt was aborted has no effect.",
+    conditions:
+      'Each attempt makes its own calls, so a command must tolerate a second call for the same task.',
+  },
+  'repeating-tasks-recur': {
+    subject: 'Services',
+    text: 'A repeating task keeps running after failures, failovers and edits. No occurrence becomes a task twice, or early.',
+    conditions:
+      'The leader must have the declaration. Occurrences can repeat after the clocks were set back by more than three hours.',
+  },
   'live-queries-follow': {
     subject: 'Services',
     text: 'A live query yields only committed results, never goes back in time, and reaches the newest result, also after a failover.',

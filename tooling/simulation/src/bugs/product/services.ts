@@ -136,6 +136,18 @@ export const SERVICE_BUGS: readonly Bug[] = [
       symptom: /^scheduled-commands-run-once.*early/,
     },
   }),
+  ...bugsFor(onMembers, /^repeating-tasks-recur.*planned twice/, {
+    'plan-does-not-advance': {
+      what: 'A repetition keeps its next occurrence after creating the task for it',
+      marks: { 'plan-advances': 'row.next' },
+    },
+  }),
+  ...bugsFor(onMembers, /^actions-call.*aborted/, {
+    'call-passes-after-abort': {
+      what: 'An action can still call commands after its attempt was aborted',
+      marks: { 'call-after-abort': 'false' },
+    },
+  }),
   ...bugsFor(onMembers, /^actions-run.*never succeeded/, {
     'claimed-action-is-lost': {
       what: 'An action does not run again if its leader has stopped after the claim',

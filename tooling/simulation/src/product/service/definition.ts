@@ -1,12 +1,12 @@
 /** Declares the simulated service. Its handlers report each run to an observer, which real handlers must not do. */
 import {
-  type ActionContext,
   type CommandContext,
   defineMachine,
   defineService,
   type MachineMap,
   mapOf,
   type ReadonlyMachineMap,
+  type ServiceActionContext,
   type ServiceContext,
 } from '@smalti/machine';
 import { SimRandom } from '@smalti/simulator';
@@ -44,6 +44,13 @@ export interface TaskInput {
   readonly origin: string;
 }
 
+/** The command `deliver`, which the action calls, returns these facts. */
+export interface Delivery {
+  readonly call: number;
+  readonly caller: string | null;
+  readonly index: number;
+}
+
 export type Step =
   | {
       readonly op: 'read' | 'write';
@@ -71,6 +78,8 @@ export interface Run extends Pick<ServiceContext, 'at' | 'time' | 'caller'> {
   reason: string | null;
 }
 
+export type NotifyContext = ServiceActionContext<{ deliver: unknown }, { delivered: unknown }>;
+
 export interface HandlerObserver {
   onRun(run: Run): void;
   /** Receives each replica's run of a call that was logged before the switch. */
@@ -82,12 +91,12 @@ export interface HandlerObserver {
   /** Blocks the process for this part of the time limit, by default for the current cost of the workload's commands. */
   spend(cost?: number): void;
   /** Does the work of the action `notify`. */
-  notify(task: TaskInput, context: ActionContext): Promise<void>;
+  notify(task: TaskInput, context: NotifyContext): Promise<void>;
 }
 
 /** Each start of a node draws its code. */
 export interface Code {
-  /** Each edition writes other values. The first lacks `sweep`, and the others catch failed reads. */
+  /** Each edition writes other values. The first lacks `sweep` and the repetition. The others catch failed reads, and differ in the period. */
   readonly edition: number;
   readonly version: number;
 }
@@ -204,6 +213,18 @@ export function createService({ edition, version }: Code, observer?: HandlerObse
       change: { schema: callNumber, run: handler('change') },
       expire: { internal: true, run: handler('expire') },
       ...((edition > 1 ? added : {}) as typeof added),
+      tick: {
+        internal: true,
+        run: (_state: State, _input: undefined, { random, reject }: ServiceContext) =>
+          random() < 0.7 || reject('REFUSED'),
+      },
+      deliver: {
+        internal: true,
+        run({ probes }: State, call: number, { at, caller }: ServiceContext): Delivery {
+          probes.set('delivered', at.index);
+          return { call, caller, index: at.index };
+        },
+      },
       probe,
       work(_state: State, cost: number, { at }: ServiceContext): number {
         observer?.spend(cost);
@@ -218,6 +239,7 @@ export function createService({ edition, version }: Code, observer?: HandlerObse
         caller,
         text: guarded(() => select(state, selection)),
       }),
+      delivered: ({ probes }) => probes.get('delivered'),
       probes: listProbes,
       work: (_state, cost: number) => observer?.spend(cost),
       ping: (_state, _input: undefined) => 0,
@@ -226,11 +248,15 @@ export function createService({ edition, version }: Code, observer?: HandlerObse
         return guarded(() => recent.get('last'));
       },
     },
+    repeat:
+      edition === 1
+        ? {}
+        : { tick: edition === 2 ? '*/10 * * * * *' : { schedule: '@every 7s', graceMs: 1_000 } },
     actions: {
       notify: {
         maxAttempts: 3,
         timeoutMs: 2_000,
-        run: async (task: TaskInput, context: ActionContext) => observer?.notify(task, context),
+        run: async (task: TaskInput, context: NotifyContext) => observer?.notify(task, context),
       },
     },
   });

@@ -1,9 +1,9 @@
 import { type ApplyContext, type ChunkName, RejectCommand } from '@smalti/core';
 import { type RoundCall, type ServiceHooks, serviceOf } from '@smalti/core/internal';
-import type { ActionContext, MachineCommand } from '@smalti/machine';
+import type { MachineCommand } from '@smalti/machine';
 import { inputCodec } from '@smalti/machine/internal';
 import type { TestNode, TestNodeConfig } from 'smalti/internal';
-import type { App } from '../app.ts';
+import { type App, isNotApplied } from '../app.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Entry } from '../observed-machine.ts';
 import type { ServiceShape } from '../plan.ts';
@@ -12,8 +12,10 @@ import {
   type Code,
   createPredecessor,
   createService,
+  type Delivery,
   EXCEPTION_TEXT,
   type HandlerObserver,
+  type NotifyContext,
   type Run,
   type Service,
   type TaskInput,
@@ -80,6 +82,11 @@ export class Deployment {
   /** The members that have never started with the service. */
   get oldNodes(): TestNode[] {
     return this.#cluster.nodes.filter(({ id }) => !this.#editions.has(id));
+  }
+
+  /** False while the code of the leader lacks the repetition. */
+  get leaderRepeats(): boolean {
+    return this.#editions.get(this.#cluster.leader?.id ?? '') !== 1;
   }
 
   /** A client that starts before the switch keeps the old definition for its lifetime. */
@@ -232,8 +239,9 @@ export class Deployment {
     return Object.assign(createReplica, service);
   }
 
-  /** Checks the start of an action, which then succeeds, throws or hangs. */
-  async #notify(node: TestNode, { origin }: TaskInput, { id, attempt }: ActionContext): Promise<void> {
+  /** Checks the start of an action, which may hang until it is aborted. It then calls a command, and succeeds or throws. */
+  async #notify(node: TestNode, { origin }: TaskInput, context: NotifyContext): Promise<void> {
+    const { id, attempt, signal } = context;
     const { world, machines } = this.#cluster;
     const fail = (text: string) =>
       world.fail('actions-run', `attempt ${attempt} of the action ${id} ${text}`);
@@ -250,9 +258,31 @@ export class Deployment {
     world.count(attempt === 1 ? 'service action' : 'service action that runs again');
     const hangs = world.random.chance(0.1);
     await new Promise<void>((resolve) => {
-      if (!hangs) node.host.process.post(world.random.between(0, 1_500), 'action', resolve);
+      if (hangs) signal.addEventListener('abort', () => resolve());
+      else node.host.process.post(world.random.between(0, 1_500), 'action', resolve);
     });
-    if (world.random.chance(0.3)) throw new Error(EXCEPTION_TEXT);
+    if (!(await this.#deliver(context)) || world.random.chance(0.3)) throw new Error(EXCEPTION_TEXT);
     this.ledger.recordSuccess(task);
+  }
+
+  /** Sends a command and a query at once, and returns true if the command has succeeded. */
+  async #deliver({ commands, queries, signal }: NotifyContext): Promise<boolean> {
+    const { world } = this.#cluster;
+    const call = this.ledger.beginCall(null, false);
+    const fail = (text: string) => world.fail('actions-call', `call ${call.id} of an action ${text}`);
+    call.isRefused = signal.aborted;
+    const [sent, read] = await Promise.allSettled([commands.deliver(call.id), queries.delivered()]);
+    if (sent.status === 'rejected') {
+      if (call.isRefused) world.count('service call of an aborted action');
+      call.isRefused ||= isNotApplied(sent.reason);
+      if (call.isRefused && call.committed !== undefined)
+        fail(`was refused after it took effect: ${sent.reason}`);
+      return false;
+    }
+    const { index } = sent.value as Delivery;
+    if (call.committed?.index !== index) fail('has returned a result that is not committed');
+    if (read.status === 'fulfilled' && !(Number(read.value) >= index)) fail('was overtaken by its query');
+    world.count('service call of an action');
+    return true;
   }
 }

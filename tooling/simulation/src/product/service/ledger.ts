@@ -1,12 +1,12 @@
 import type { ApplyContext } from '@smalti/core';
 import type { World } from '../world.ts';
-import { INITIAL_RECORDS, type MapName, type Run, type Selection } from './definition.ts';
+import { type Delivery, INITIAL_RECORDS, type MapName, type Run, type Selection } from './definition.ts';
+import { type LoggedKeys, Occurrences } from './occurrences.ts';
 
 const RECORDED_COMMANDS = ['change', 'sweep', 'expire'];
 
 /** A decoded log entry of a service has these fields. Only a rejection has a reason. */
-export interface LoggedCommand {
-  readonly name: string;
+export interface LoggedCommand extends LoggedKeys {
   readonly reason?: string;
   readonly result?: unknown;
 }
@@ -62,6 +62,7 @@ interface Revision extends Readonly<Record<MapName, Map<string, string>>> {
 export class Ledger {
   /** Holds each task that was ever committed, by its origin. */
   readonly tasks = new Map<string, Task>();
+  readonly occurrences: Occurrences;
   readonly #world: World;
   readonly #calls: Call[] = [];
   /** Holds the last run for each position in the log. */
@@ -75,6 +76,7 @@ export class Ledger {
 
   constructor(world: World) {
     this.#world = world;
+    this.occurrences = new Occurrences(world);
   }
 
   /** The number of the newest revision. */
@@ -94,6 +96,7 @@ export class Ledger {
   restore(original: Ledger, index: number): void {
     this.#revisions = original.#revisions.filter((each) => each.index <= index);
     this.#lastIndex = index;
+    this.occurrences.restore(original.occurrences, index);
     const tasks = new Map<string, Task>();
     for (const [key, task] of this.#current.tasks) {
       const copy: Task = { ...task, removedBy: undefined };
@@ -131,9 +134,21 @@ export class Ledger {
   }
 
   /** Receives each command that any replica applies. */
-  commit({ name, reason }: LoggedCommand, { at, time }: ApplyContext): void {
+  commit(command: LoggedCommand, { at, time }: ApplyContext): void {
+    const { name, reason } = command;
     if (at.index <= this.#lastIndex) return;
     this.#lastIndex = at.index;
+    this.occurrences.commit(command, { at, time });
+    if (name === 'deliver' && reason === undefined) {
+      const { call, caller } = command.result as Delivery;
+      if (this.#calls[call]?.isRefused)
+        this.#world.fail(
+          'actions-call',
+          `call ${call} took effect after its attempt was aborted, or it was refused`,
+        );
+      if (caller !== null) this.#world.fail('actions-call', `call ${call} of an action ran as ${caller}`);
+      this.#commitCall(call, { index: at.index, reason: null });
+    }
     if (!RECORDED_COMMANDS.includes(name) || reason === 'invalid-input') return;
     const [run, offer] = [this.#runs.get(keyOf(at)), this.#offers.get(keyOf(at))];
     if (run?.time === time) this.#commitRun(run, reason ?? null);

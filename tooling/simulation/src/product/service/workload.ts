@@ -26,6 +26,11 @@ export const SERVICE_WORKLOAD: Workload = {
     'scheduled command',
     'action that runs again',
     'retried task',
+    'call of an action',
+    'call of an aborted action',
+    'edited repetition',
+    'occurrence after a failed one',
+    'occurrence on a new leader',
     'failed read in a handler',
     'unversioned switch',
     'query that times out',
@@ -61,6 +66,7 @@ export const SERVICE_WORKLOAD: Workload = {
       },
       async check(app) {
         await finishTasks(cluster, deployment, app);
+        await deployment.ledger.occurrences.waitForNext(apiOf(app), () => deployment.leaderRepeats);
         await readers.waitForFinalResults();
         for (const { host, process } of cluster.nodes) {
           const reader = new App(cluster, host, process?.api as never, true);
