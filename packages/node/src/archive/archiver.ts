@@ -35,6 +35,9 @@ const CHECKPOINT_LEASE_MS = 600_000;
 const SLICE_MS = 2;
 /** A stopping node waits this long for its last upload. With the rest of its shutdown, that fits into Docker's ten seconds. */
 const LAST_UPLOAD_WAIT_MS = 5_000;
+/** A program's start waits this long for the choice of the layout, and checks for it at this interval. */
+const LAYOUT_WAIT_MS = 2_000;
+const LAYOUT_POLL_MS = 10;
 
 /** The status of a node that does not lead. */
 export const NON_LEADER_STATUS: Omit<Archiver['status'], 'uploads'> = {
@@ -175,6 +178,25 @@ export class Archiver {
     if (type === 'leader' && this.#previousLeadership !== null)
       this.#previousLeadership.hasSuccessor ||= this.#knowsOtherLeader();
     if (type === 'role' || type === 'checkpoint' || type === 'stopped') this.#backUpIfDue();
+  }
+
+  /**
+   * Waits briefly until the leader of a group without epochs has chosen its layout. Layout 2 cannot hold a state from before the switch, so
+   * a program's first writes and checkpoints should follow it.
+   */
+  async awaitLayout(): Promise<void> {
+    const {
+      ancestry,
+      platform: { clock },
+    } = this.#deps;
+    if (ancestry.current()?.epochs.length) return;
+    for (let waitedMs = 0; waitedMs < LAYOUT_WAIT_MS; waitedMs += LAYOUT_POLL_MS) {
+      this.#backUpIfDue();
+      const leadership = this.#leadership;
+      if (leadership === null || leadership.writer.status.layout !== null || leadership.error !== null)
+        return;
+      await new Promise<void>((resolve) => clock.setTimer(LAYOUT_POLL_MS, resolve));
+    }
   }
 
   /** Aborts the uploads in progress, without waiting for the archive. */

@@ -142,6 +142,11 @@ export class NodeArchive {
     return this.#archiver;
   }
 
+  /** See {@link Archiver.awaitLayout}. */
+  async awaitLayout(): Promise<void> {
+    await this.#archiver?.awaitLayout();
+  }
+
   #withByteCount(read: ChunkRead): ChunkRead {
     const run: ChunkRead['run'] = async (signal) => {
       const chunks = await read.run(signal);

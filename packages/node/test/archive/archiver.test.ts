@@ -462,3 +462,24 @@ describe('the log of a leader', () => {
     expect(harness.warnings.at(-1)).toMatch(/the archive may lack the last writes/);
   });
 });
+
+describe('the start of a program that leads', () => {
+  it.each([
+    ['until the layout is chosen', 300, 300],
+    ['for two seconds if the store hangs', HOUR_MS, 2_000],
+  ])('waits %s', async (_, prepareMs, waitMs) => {
+    const { sim, writer, archiver } = new Harness(await ArchiveMemory.open(''));
+    writer.status.layout = null;
+    writer.prepare = async () => {
+      await new Promise<void>((resolve) => sim.schedule(prepareMs, 'prepare', resolve));
+      writer.status.layout = 2;
+      return true;
+    };
+    let hasStarted = false;
+    void archiver.awaitLayout().then(() => (hasStarted = true));
+    await sim.runFor(waitMs - 50);
+    expect(hasStarted).toBe(false);
+    await sim.runFor(100);
+    expect(hasStarted).toBe(true);
+  });
+});
