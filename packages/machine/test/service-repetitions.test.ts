@@ -176,6 +176,9 @@ describe('a repetition', () => {
   it('survives a leader without the declaration, until an operator removes it', async () => {
     const planner = new Planner(undefined, new Planner(NIGHTLY));
     await planner.scheduled.cancel(planner.next);
+    await expect(new Planner(NIGHTLY, planner).scheduled.cancel('@repeat/purge')).rejects.toMatchObject({
+      cause: { reason: 'declared' },
+    });
     expect(new Planner(NIGHTLY, planner).next).toBe(keyAt(27 * HOUR));
     expect(planner.advance(3 * DAY).stored).toEqual([]);
     expect([await planner.scheduled.cancel('@repeat/purge'), planner.next]).toEqual([true, 'none']);

@@ -121,6 +121,9 @@ describe('the built-in calls', () => {
     };
     leader.send('@claim', task, 0);
     expect(indexed()).toBe('0c030905312e302e3704010401');
+    leader.send('@claim', { ...task, attempts: 1 }, 0);
+    leader.send('@defer', { ...task, attempts: 2 });
+    expect(indexed()).toBe('0c030905312e302e3704010401');
     leader.send('@done', { ...task, attempts: 1 }, failure, 0);
     expect(indexed()).toBe('0c020905312e302e370401');
   });
@@ -390,3 +393,18 @@ it.each(['mail', 'note'])(
     expect(leader.hooks.nextTaskAt()).toBe(Number.POSITIVE_INFINITY);
   },
 );
+
+it('a repetition is planned only once the version of its command is active', async () => {
+  const machine = defineService({
+    ...base,
+    version: 2,
+    commands: { digest: { run: { 2() {} } } },
+    repeat: { digest: '@every 1h' },
+  });
+  const leader = new Leader({}, machine);
+  await leader.lead();
+  expect(leader.sent).toEqual([]);
+  leader.version = 2;
+  await leader.lead();
+  expect(leader.sent).toEqual(['@plan']);
+});

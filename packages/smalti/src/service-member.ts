@@ -65,12 +65,14 @@ export class ServiceMember<Commands, Queries> extends DefinedMember<Commands, Qu
 
   /**
    * Starts no further action, waits for the running ones, and then closes like {@link MachineMember.close}.
-   * @param options its `timeoutMs` limits the wait for actions, in milliseconds. Default: the option `actionDrainTimeoutMs`, or 4,000.
    */
-  override close(options: { readonly timeoutMs?: number | undefined }): Promise<void>;
+  override close(options: {
+    /** Limits the wait for actions, in milliseconds. Default: the option `actionDrainTimeoutMs`, or 4,000. */
+    readonly timeoutMs?: number | undefined;
+  }): Promise<void>;
   /** Closes with the default wait for actions. */
   override close(): Promise<void>;
-  override async close(options?: { readonly timeoutMs?: number | undefined }): Promise<void> {
+  override async close(options?: Partial<Record<'timeoutMs', number | undefined>>): Promise<void> {
     // Unknown options pass, because a bound `close` may serve as a listener.
     void drainActions(this.#unguardedGroup, options?.timeoutMs);
     await super.close();

@@ -1,6 +1,6 @@
 import { silentLogger } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { defineService, mapOf, type ServiceActionContext } from '../src/index.ts';
+import { defineService, mapOf, openSmalti, type ServiceActionContext } from '../src/index.ts';
 import { testCluster, testService } from '../src/testing.ts';
 
 type Context = ServiceActionContext<Record<'note' | 'refuse', unknown>, Record<'notes', unknown>>;
@@ -151,6 +151,35 @@ describe('a leader with a running action', { timeout: 60_000 }, () => {
     const since = setup.cluster.now;
     await setup.leader.close({ timeoutMs });
     expect(Math.floor((setup.cluster.now - since) / 1000)).toBe(seconds);
+  });
+
+  it('keeps starting actions while it waits for a replacement in order to leave', async () => {
+    await using setup = await start();
+    void setup.leader.group.members.leave().catch(() => {});
+    await setup.other.commands.start('b');
+    await setup.cluster.advance(300);
+    expect(setup.signals).toHaveLength(2);
+  });
+
+  it('takes the limit of its wait from the option actionDrainTimeoutMs', async () => {
+    let close = (): void => {};
+    const machine = mailer(async ({ commands }) => {
+      await null;
+      close();
+      await commands.note('sent');
+    });
+    const warnings: string[] = [];
+    const member = await openSmalti({
+      machine,
+      actionDrainTimeoutMs: 0,
+      logger: { warn: (text: string) => void warnings.push(text) },
+    });
+    await expect(member.close({ timeoutMs: -1 })).rejects.toMatchObject({ code: 'BAD_OPTION' });
+    await new Promise((resolve) => {
+      close = () => resolve(member.close());
+      void member.commands.start('a');
+    });
+    expect(warnings).toContainEqual(expect.stringContaining('the wait for running actions has timed out'));
   });
 
   it('still serves the calls of its member while it closes', async () => {

@@ -90,11 +90,13 @@ export function repetitionName(key: string): string {
 
 /** Reads and writes the repetitions in the state of a service. */
 export class Repetitions {
+  readonly #declared: ServiceTable['repetitions'];
   readonly #rows: MapWriter;
   readonly #tasks: Tasks;
   readonly #leadMs: number;
 
-  constructor(scope: HandlerScope, host: ServiceHost | undefined) {
+  constructor(table: ServiceTable, scope: HandlerScope, host: ServiceHost | undefined) {
+    this.#declared = table.repetitions;
     this.#rows = new MapWriter(scope, REPEAT_MAP);
     this.#tasks = new Tasks(scope);
     this.#leadMs = host?.leadMs?.() ?? 0;
@@ -109,7 +111,8 @@ export class Repetitions {
   }
 
   /** Implements `@plan`: adapts the row to the declaration and the clocks, or creates the task of a due occurrence. Returns warnings. */
-  plan(name: string, declared: DeclaredRepetition | undefined, context: ApplyContext): string[] | false {
+  plan(name: string, context: ApplyContext): string[] | false {
+    const declared = this.#declared.get(name);
     const [time, leadMs] = [Math.floor(context.time), this.#leadMs];
     if (declared === undefined || this.#tasks.heldSince !== null || time < this.planAt(name, declared))
       return false;
@@ -148,10 +151,16 @@ export class Repetitions {
   }
 
   /** Skips the next occurrence if it has this key, or runs it ahead of its time. An overdue occurrence stands for all missed ones. */
-  control(verb: 'cancel' | 'run', key: string, context: ApplyContext): 'done' | 'missing' | 'piled-up' {
+  control(
+    verb: 'cancel' | 'run',
+    key: string,
+    context: ApplyContext,
+  ): 'done' | 'missing' | 'piled-up' | 'declared' {
     const name = repetitionName(key);
-    if (verb === 'cancel' && key === `${REPEAT_MAP}/${name}`)
+    if (verb === 'cancel' && key === `${REPEAT_MAP}/${name}`) {
+      if (this.#declared.has(name)) return 'declared';
       return this.#rows.delete(name) ? 'done' : 'missing';
+    }
     const row = this.#get(name);
     if (row?.next == null || key !== occurrenceKey(name, row.next)) return 'missing';
     const time = Math.floor(context.time);

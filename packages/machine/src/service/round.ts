@@ -160,10 +160,10 @@ export class Round implements Batch<Uint8Array> {
   #runBuiltIn(builtIn: TaskCall, scope: WriteSet, context: ApplyContext): Uint8Array {
     const tasks = new Tasks(scope);
     if (builtIn[0] === '@plan' || builtIn[0] === '@control') {
-      const repetitions = new Repetitions(scope, this.#host);
+      const repetitions = new Repetitions(this.#deps.table, scope, this.#host);
       const result =
         builtIn[0] === '@plan'
-          ? repetitions.plan(builtIn[1], this.#deps.table.repetitions.get(builtIn[1]), context)
+          ? repetitions.plan(builtIn[1], context)
           : controlTasks(tasks, repetitions, builtIn[2], builtIn[3], context);
       const command = encodeWrites(builtIn[0], 0, encodeResult(result), scope.writes);
       scope.checkSize(command.length);

@@ -358,7 +358,7 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
   #runQuery(call: ServiceCall, scope: HandlerScope): unknown {
     const builtIn = decodeTaskCall(call);
     if (builtIn?.[0] === '@list')
-      return new Repetitions(scope, this.#attachment?.host).listWithTasks(builtIn[1]);
+      return new Repetitions(this.#table, scope, this.#attachment?.host).listWithTasks(builtIn[1]);
     const operation = findOperation(this.#table, 'query', call);
     const input = checkedInput('query', call, pendingSchema(this.#table, call, operation));
     const state = createState(this.#table.maps, MapReader, scope);

@@ -17,17 +17,19 @@ const MAX_KEY_BYTES = 1024;
 const MAX_LISTED_TASKS = 1000;
 const DEFERRAL_MS = 1000;
 
-/** The caller of `runNow` gets these reasons and messages. */
-const RUN_REFUSALS = {
+/** The caller of `runNow` or `cancel` gets these reasons and messages. */
+const CONTROL_REFUSALS = {
   held: 'the tasks are on hold: release them first, with smalti release-tasks or scheduled.release()',
   running: 'an attempt may still be running: wait for its result, or for its timeoutMs',
+  declared:
+    'its repetition is still declared: cancel the listed key of one occurrence, hold the tasks, or remove the declaration first',
   'piled-up': 'too many occurrences of its repetition are pending: run or cancel those first',
 };
 /** A leader of release 0.6.0 takes the first input of `@control` for a task, finds none, and returns false. */
 const NO_TASK = { key: '', id: '' };
 
 type ControlVerb = 'hold' | 'release' | 'cancel' | 'run';
-type ControlResult = 'done' | 'missing' | keyof typeof RUN_REFUSALS;
+type ControlResult = 'done' | 'missing' | keyof typeof CONTROL_REFUSALS;
 
 /** Each built-in call has this input. All but `@list` and `@control` return false, and write nothing, if their task is not in the expected state. */
 export interface TaskInputs {
@@ -85,7 +87,10 @@ export function updateTask(tasks: Tasks, call: TaskCall, time: number): boolean 
       tasks.claim(task, /* mark: claim-lease */ after(call[2]));
       return true;
     case '@defer':
-      tasks.set({ ...task, attempts: Math.max(0, attempts - 1), nextAt: after(DEFERRAL_MS) });
+      tasks.set(
+        { ...task, attempts: Math.max(0, attempts - 1), nextAt: after(DEFERRAL_MS) },
+        Math.max(0, tasks.openClaims(task) - 1),
+      );
       return true;
     case '@done': {
       const [, , failure, backoffMs] = call;
@@ -208,7 +213,7 @@ async function sendControl(
     const text = `cannot ${verb} tasks, because the leader runs release 0.6.0: upgrade all members first`;
     throw new SmaltiError('VERSION_MISMATCH', text, { outcome: 'not-applied' });
   }
-  const text = `cannot run the task ${JSON.stringify(key)} now, because ${RUN_REFUSALS[result]}`;
+  const text = `cannot ${verb} the task ${JSON.stringify(key)}, because ${CONTROL_REFUSALS[result]}`;
   throw new SmaltiError('REJECTED', text, { outcome: 'not-applied', cause: new RejectCommand(result, text) });
 }
 

@@ -146,10 +146,13 @@ export class TaskRunner {
   #planRepetitions(now: number): number {
     let nextAt = Number.POSITIVE_INFINITY;
     for (const [name, declared] of this.#table.repetitions) {
-      if (!this.#state.logsWrites()) return now + MAX_SLEEP_MS;
       if (this.#planning.has(name)) continue;
-      const planAt = this.#read((_, scope) => new Repetitions(scope, this.#runs.host).planAt(name, declared));
-      const at = Math.max(planAt, this.#planRetries.get(name) ?? 0);
+      const planAt = this.#read((_, scope) =>
+        new Repetitions(this.#table, scope, this.#runs.host).planAt(name, declared),
+      );
+      const isActive =
+        this.#state.logsWrites() && (this.#table.commands.get(name)?.since ?? 1) <= this.#runs.host.version();
+      const at = Math.max(isActive ? planAt : now + MAX_SLEEP_MS, this.#planRetries.get(name) ?? 0);
       if (at > now) nextAt = Math.min(nextAt, at);
       else this.#track(() => this.#plan(name));
     }

@@ -74,7 +74,10 @@ export interface ActionContext {
 type ActionCall<Schema> =
   Schema extends InputSchema<infer Input, unknown>
     ? (...input: undefined extends Input ? [input?: Input] : [input: Input]) => Promise<unknown>
-    : { call(input?: unknown): Promise<unknown> }['call'];
+    : {
+        /** Takes any input. As a method, it also admits a function with a typed input. */
+        call(input?: unknown): Promise<unknown>;
+      }['call'];
 
 /**
  * An action receives this context. Its calls keep their order, have a null `caller`, and fail like those of a member. Once `signal` has
@@ -176,6 +179,7 @@ export interface TaskControls extends ScheduledTasks {
   /**
    * Removes a pending or failed task, and resolves with true if it existed. An attempt that has started keeps running. A repeating task
    * skips the one occurrence that has this key.
+   * @throws SmaltiError `REJECTED` for the key `@repeat/NAME` of a repetition that is still declared.
    */
   cancel(key: string): Promise<boolean>;
   /**

@@ -554,7 +554,7 @@ export const SETTINGS = {
     option: 'actionDrainTimeoutMs',
     type: valueType(checks.duration(0, DAY_MS), 'ms', 'number | string'),
     defaultText: '4000',
-    help: 'How long the leader of a service waits for its running actions before it stops or hands over, such as 30s. Give the process five seconds more to stop.',
+    help: 'How long the leader of a service waits for its running actions before it stops or hands over, such as 20s. Give the process five seconds more to stop.',
   },
   timing: {
     fileKey: 'timing',

@@ -30,7 +30,14 @@ export interface Retirement {
   readonly remove: boolean;
   /** True if the member retires even when no replacement is ready. */
   readonly force: boolean;
+  /** True if a leader that retires has time to wait for its running actions. */
+  readonly mayWait?: boolean;
 }
+
+export const AWAITING_ACTIONS: ChangeRefusal = {
+  reason: 'transferring',
+  text: 'the leader is waiting for its running actions',
+};
 
 /** A request that concerns the configuration, other than a retirement. */
 export type PlannedRequest =
@@ -50,7 +57,7 @@ export type PlannedRequest =
   | { readonly type: 'check-reserve' };
 
 type Options = Pick<RuntimeOptions, 'voters' | 'policy' | 'ordered'>;
-type Context = Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'note'>;
+type Context = Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'note' | 'actionDrain'>;
 type ChangeResult = ChangeRefusal | Index;
 
 const NO_EXTENSION: ConfigurationExtension = { targetVoters: null, ephemeral: [] };
@@ -212,10 +219,16 @@ export class ChangePlanner {
    *
    * @param mayReturn true for a durable voter that may only be restarting. No ephemeral member gains or keeps a vote in its place.
    */
-  retire(view: EngineView, key: MemberKey, { remove, force }: Retirement, mayReturn: boolean): ChangeResult {
+  retire(
+    view: EngineView,
+    key: MemberKey,
+    { remove, force, mayWait = false }: Retirement,
+    mayReturn: boolean,
+  ): ChangeResult {
     const { configuration } = view;
     const own: MemberChange = { type: remove ? 'remove' : 'demote', node: key };
-    if (hasSpareVoter(configuration, this.#facts, mayReturn)) return this.#startRetirement(view, key, [own]);
+    const start = (changes: MemberChange[]) => this.#startRetirement(view, key, changes, mayWait);
+    if (hasSpareVoter(configuration, this.#facts, mayReturn)) return start([own]);
     const facts = this.#facts;
     const count = configuration.voters.length;
     // An ephemeral voter that closes will stop whatever the answer is. In release 0.3.0, it does not ask again with `force`.
@@ -232,15 +245,14 @@ export class ChangePlanner {
       candidates.find(
         (member) => facts.isStalled(keyOf(member)) && view.matchOf(keyOf(member)) === view.last.index,
       );
-    if (next !== undefined)
-      return this.#startRetirement(view, key, [{ type: 'promote', node: keyOf(next) }, own]);
-    if (force && !isLast) return this.#startRetirement(view, key, [own]);
+    if (next !== undefined) return start([{ type: 'promote', node: keyOf(next) }, own]);
+    if (force && !isLast) return start([own]);
     const behind = candidates[0] ?? (isLast ? this.#findReconnectingLearner(view) : undefined);
     if (behind !== undefined)
       return { reason: 'not-caught-up', text: `its replacement, ${behind.id}, is still catching up` };
     // The autopilot gives a sole ephemeral voter a second one. Closing must not end their quorum, and only a target requires both to stay.
     if (count === 2 && (isClosing || (facts.isEphemeral(key) && facts.targetVoters() === null)))
-      return this.#startRetirement(view, key, [own]);
+      return start([own]);
     const text = `no learner can replace ${memberId(key)} as a voter: start a replacement first, lower voters, or leave with force`;
     return { reason: 'no-replacement', text };
   }
@@ -254,7 +266,12 @@ export class ChangePlanner {
     );
   }
 
-  #startRetirement(view: EngineView, key: MemberKey, changes: readonly MemberChange[]): ChangeResult {
+  #startRetirement(
+    view: EngineView,
+    key: MemberKey,
+    changes: readonly MemberChange[],
+    mayWait: boolean,
+  ): ChangeResult {
     const { self, consensus } = this.#context;
     if (key !== self) return this.#startChange([key], changes, false);
     const target = computeTargetConfiguration(view.configuration, changes);
@@ -269,6 +286,7 @@ export class ChangePlanner {
         text: `without ${memberId(key)}, too few voters would respond for a quorum`,
       };
     }
+    if (this.#context.actionDrain?.delaysHandover(mayWait)) return AWAITING_ACTIONS;
     const successor = this.#bestSuccessor(view);
     if (successor !== null && consensus.transfer(successor) === null) {
       return { reason: 'leader-leaves', text: 'the leader is transferring leadership first' };

@@ -8,9 +8,15 @@ import { Retry } from '../async/retry.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { RuntimeOptions } from '../context/runtime-options.ts';
 import { type ChangeRefusal, type MemberChange, matchesKeyOrId } from '../engine/membership/membership.ts';
-import type { ChangePlanner, PlannedRequest, Retirement } from './change-planner.ts';
+import {
+  AWAITING_ACTIONS,
+  type ChangePlanner,
+  type PlannedRequest,
+  type Retirement,
+} from './change-planner.ts';
 import type { DepartureAnswer, DepartureQueue } from './departure-queue.ts';
 import { decodeChange, encodeChange } from './member-codec.ts';
+import { takesVote } from './policy-runner.ts';
 
 type Context = Pick<
   GroupContext,
@@ -152,7 +158,7 @@ export class MemberRequests {
           id: this.#lastRequestId,
           request,
           firstLeader: null,
-          mayWaitUntil: clock.now() + timeoutMs / 2,
+          mayWaitUntil: clock.now() + timeoutMs - Math.min(timeoutMs, DEFAULT_CALL_TIMEOUT_MS) / 2,
           retryAfter: options.retryAfter ?? [],
           delayed: (why, reason) => {
             last = why;
@@ -368,24 +374,20 @@ export class MemberRequests {
     if (this.#inProgress.some((begun) => begun.from === from && begun.id === id)) return;
     const key = from ?? this.#context.self;
     const { actionDrain } = this.#context;
-    if (actionDrain && this.#endsLeadership(key, request) && actionDrain.delaysHandover(mayWait))
-      this.#reply(from, id, 'transferring', 'the leader is waiting for its running actions', 0 as Index);
-    else if (request.type === 'retire')
-      this.#concludeDepartures(this.#departures.add({ ...request, key, id }));
+    if (request.type === 'retire')
+      this.#concludeDepartures(this.#departures.add({ ...request, key, id, mayWait }));
+    else if (actionDrain && this.#endsLeadership(request) && actionDrain.delaysHandover(mayWait))
+      this.#replyOrAwaitCommit(from, id, request, AWAITING_ACTIONS);
     else if (request.type === 'transfer')
       this.#replyOrAwaitCommit(from, id, request, this.#transferLeadership(request.to));
     else this.#replyOrAwaitCommit(from, id, request, this.#planner.startRequestedChange(key, request));
   }
 
   /** Returns true if the request takes this leader's vote, or transfers its leadership to a voter that responds. */
-  #endsLeadership(from: MemberKey, request: MemberRequest): boolean {
+  #endsLeadership(request: MemberRequest): boolean {
     const { self, consensus } = this.#context;
     if (!consensus.leads) return false;
-    if (request.type === 'retire') return from === self;
-    if (request.type === 'change')
-      return request.changes.some(
-        (each) => (each.type === 'remove' || each.type === 'demote') && isKeyOrIdOf(self, each.node),
-      );
+    if (request.type === 'change') return takesVote(request.changes, self);
     if (request.type !== 'transfer') return false;
     return consensus.configuration.voters
       .map(keyOf)

@@ -3,7 +3,7 @@ import { keyOf, memberId, membersOf } from '@smalti/core/internal';
 import type { AuditCallback } from '../api/admin-operations.ts';
 import type { MembershipPolicy, MemberView } from '../api/membership-policy.ts';
 import type { GroupContext } from '../context/context.ts';
-import type { ChangeRefusal, MemberChange } from '../engine/membership/membership.ts';
+import { type ChangeRefusal, type MemberChange, matchesKeyOrId } from '../engine/membership/membership.ts';
 import { isVoter } from '../engine/state/quorum.ts';
 import type { EngineView, PeerView } from '../engine/view.ts';
 import { describeChanges } from './run-audited.ts';
@@ -43,9 +43,17 @@ export function isCaughtUp(view: EngineView, peer: PeerView | null): boolean {
   );
 }
 
+/** Returns true if the changes demote or remove this member. */
+export function takesVote(changes: readonly MemberChange[], key: MemberKey): boolean {
+  return changes.some(
+    (each) =>
+      (each.type === 'remove' || each.type === 'demote') && matchesKeyOrId(key, memberId(key), each.node),
+  );
+}
+
 /** Periodically runs the membership policy on the leader, and makes the changes that it returns. */
 export class PolicyRunner {
-  readonly #context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'note'>;
+  readonly #context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'note' | 'actionDrain'>;
   readonly #policy: MembershipPolicy;
   readonly #intervalMs: number;
   readonly #facts: MemberFacts;
@@ -60,7 +68,7 @@ export class PolicyRunner {
   #lastRefusal = '';
 
   constructor(
-    context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'note'>,
+    context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'note' | 'actionDrain'>,
     policy: MembershipPolicy,
     everyMs: number,
     facts: MemberFacts,
@@ -78,6 +86,7 @@ export class PolicyRunner {
     if (!leads) {
       this.#timer?.cancel();
       this.#timer = null;
+      this.#lastRefusal = '';
       this.#silentSince.clear();
       this.#stalledSince.clear();
       this.#caughtUpSince.clear();
@@ -121,8 +130,21 @@ export class PolicyRunner {
       ...(targetVoters === null ? {} : { targetVoters }),
     });
     if (wanted === null || wanted.length === 0) return;
-    const answer = this.#startChange(view, wanted);
     const description = describeChanges(wanted);
+    const { self, actionDrain } = this.#context;
+    // A change that keeps being refused must not keep actions from starting.
+    if (
+      actionDrain &&
+      description !== this.#lastRefusal &&
+      takesVote(wanted, self) &&
+      actionDrain.delaysHandover(true)
+    ) {
+      // The drain lapses unless it is asked for as often as a membership request is repeated.
+      this.#timer?.cancel();
+      this.#armTimer(this.#intervalMs / 4);
+      return;
+    }
+    const answer = this.#startChange(view, wanted);
     if (typeof answer === 'number') {
       this.#context.note('info', `changing the members: ${description}`);
       this.#audit?.({ order: 'members', detail: description, by: 'the policy of the leader', error: null });

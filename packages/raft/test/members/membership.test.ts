@@ -139,3 +139,26 @@ it('a policy makes no decision between losing leadership and being notified of i
   expect(decisions).toBe(1);
   runner.close();
 });
+
+it("a policy takes the leader's vote only after its running actions have ended", async () => {
+  const sim = new Simulation();
+  const view = { role: 'leader', changing: false, transferTo: null, configuration: configuration(['a']) };
+  let [isRunning, changeCount] = [true, 0];
+  const context = {
+    self: key('a'),
+    platform: sim.node('a').ports,
+    consensus: { ...UNINITIALIZED_CONSENSUS, view, change: () => ++changeCount },
+    actionDrain: { delaysHandover: () => isRunning },
+    note() {},
+  };
+  const facts = { isLeaving: () => false, isEphemeral: () => true, targetVoters: () => null };
+  const decide = () => [{ type: 'demote', node: 'a' } as const];
+  const runner = new PolicyRunner(context as never, { decide }, 100, facts as never, null);
+  runner.onLeadershipChanged(true);
+  await sim.runFor(310);
+  expect(changeCount).toBe(0);
+  isRunning = false;
+  await sim.runFor(25);
+  expect(changeCount).toBe(1);
+  runner.close();
+});

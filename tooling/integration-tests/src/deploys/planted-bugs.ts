@@ -38,8 +38,8 @@ export const BUGS: readonly Bug[] = [
       'leaves-without-a-replacement': {
         what: 'The second of two leaving voters goes alone',
         file: 'packages/raft/src/members/change-planner.ts',
-        find: 'if (force && !isLast) return this.#startRetirement',
-        replace: 'if (force || count > 2) return this.#startRetirement',
+        find: 'if (force && !isLast) return start',
+        replace: 'if (force || count > 2) return start',
       },
     },
   ),

@@ -62,7 +62,7 @@ export interface MemberOptions extends ServerOptions {
   readonly requireCheckedInput?: boolean;
   /** How long a client's query of a custom state machine may run, such as 500ms; 0 means no limit. The node does nothing else meanwhile. A service ignores this, and limits a query like a command. Default: 2000 for a defined machine, and 0 for a hand-written one. */
   readonly clientQueryTimeoutMs?: number | string;
-  /** How long the leader of a service waits for its running actions before it stops or hands over, such as 30s. Give the process five seconds more to stop. Default: 4000. */
+  /** How long the leader of a service waits for its running actions before it stops or hands over, such as 20s. Give the process five seconds more to stop. Default: 4000. */
   readonly actionDrainTimeoutMs?: number | string;
   /** The heartbeat interval and the election timeouts. */
   readonly timing?: Section<'timing'>;
