@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { findCrossings } from '../src/ancestry/clock-passes.ts';
 import { DAY, HOUR, Leader, MINUTE } from './leader.ts';
 
 async function start(): Promise<Leader> {
@@ -119,4 +120,22 @@ it('only warns of a corrected jump from before the switch', async () => {
   await leader.flush();
   expect(await leader.select(time)).toEqual({ index, jumps: [jump] });
   expect(await leader.select(leader.date + MINUTE)).toBeNull();
+});
+
+it.each([
+  [6_000, [1], []],
+  [8_000, [], [1]],
+  [9_000, [3], []],
+])("the jump of an election precedes the election's tick (time %i)", async (time, shown, jumped) => {
+  const epochs = [
+    { first: 1, time: 1_000, jumpMs: 0 },
+    { first: 2, time: 9_000, jumpMs: 0 },
+    { first: 3, time: 9_000, jumpMs: 2_000 },
+  ].map((each) => ({ ...each, id: '', parent: null, leadMs: 0, previousLeadMs: 0 }));
+  const log = { firstIndex: 1, epochs, segments: [], checkpoints: [], read: async () => [] };
+  const { showings, jumps } = await findCrossings(log, time);
+  expect([showings.map(({ point }) => point.index), jumps.map(({ index }) => index)]).toEqual([
+    shown,
+    jumped,
+  ]);
 });

@@ -84,6 +84,18 @@ export function selectState({ showings, jumps, finalJump }: Crossings, time: num
   return showing.isExact ? { index: showing.point.index, skipped: jumps } : null;
 }
 
+/** Returns the date that the clock showed just before each epoch, by the epoch's first index. */
+function findDatesBeforeSteps(epochs: readonly ArchivedEpoch[]): Map<number, number> {
+  const dates = new Map<number, number>();
+  for (const [i, { first, time, jumpMs, previousLeadMs }] of epochs.entries()) {
+    const parent = epochs[i - 1];
+    // An election's entry records the jump, but a tick before that entry already has the new time.
+    const followsTick = jumpMs > 0 && parent?.first === first - 1 && parent.time === time;
+    dates.set(followsTick ? first - 1 : first, time - jumpMs - previousLeadMs);
+  }
+  return dates;
+}
+
 function buildPasses({ firstIndex, epochs, segments, checkpoints }: DatedLog): Pass[] {
   const dated = [
     ...epochs.map(({ first, time, leadMs }) => ({ index: first, time: time - leadMs })),
@@ -91,9 +103,7 @@ function buildPasses({ firstIndex, epochs, segments, checkpoints }: DatedLog): P
     ...segments.flatMap((each) => [{ index: each.first, time: each.firstTime - each.leadMs }, endOf(each)]),
   ].filter(({ index }) => index >= firstIndex);
   const all = [...new Map(dated.map((each) => [each.index, each])).values()].sort(byIndex);
-  const datesBeforeStep = new Map(
-    epochs.map(({ first, time, jumpMs, previousLeadMs }) => [first, time - jumpMs - previousLeadMs]),
-  );
+  const datesBeforeStep = findDatesBeforeSteps(epochs);
   const passes: Pass[] = [];
   let start = 0;
   for (const [i, point] of all.entries()) {

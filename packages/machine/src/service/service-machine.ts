@@ -157,6 +157,10 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     return this.#taskRunner?.nextAt ?? 0;
   }
 
+  hasRepetitions(): boolean {
+    return this.#table.repetitions.size > 0;
+  }
+
   runningActions(): number {
     return this.#taskRunner?.runningActions ?? 0;
   }

@@ -1,5 +1,5 @@
 import type { LogPoint, LogSource } from '@smalti/backup';
-import type { CommittedLog, Entry } from '@smalti/core';
+import { type CommittedLog, type Entry, EntryKind } from '@smalti/core';
 import type { Ancestry, AncestryPort } from '@smalti/core/internal';
 import type { CalendarLeadChange } from '@smalti/raft';
 import { leadChangeOf } from '@smalti/raft/internal';
@@ -14,6 +14,8 @@ const READ_BYTES = 1024 * 1024;
 export class ArchiveCalendar implements Pick<LogSource, 'date'> {
   readonly #log: CommittedLog;
   readonly #ancestry: Pick<AncestryPort, 'current'>;
+  /** The lead that an older leader has estimated, and the index of the record that ends that estimate. */
+  #estimate: { readonly leadMs: number; readonly until: number } | null = null;
 
   constructor(log: CommittedLog, ancestry: Pick<AncestryPort, 'current'>) {
     this.#log = log;
@@ -29,11 +31,15 @@ export class ArchiveCalendar implements Pick<LogSource, 'date'> {
    * Returns the lead at a committed entry.
    * @throws Error if the log no longer has the entries that determine it.
    */
-  async leadAt({ index }: Pick<LogPoint, 'index'>): Promise<number> {
+  async leadAt({ index, time = 0 }: Pick<LogPoint, 'index'> & Partial<LogPoint>): Promise<number> {
     const log = this.#log;
     const applied = this.#appliedLead();
-    for await (const next of readLeadChanges(log, index + 1, applied.index))
+    for await (const next of readLeadChanges(log, index + 1, applied.index)) {
+      // A checkpoint that is not dated in the future may be older than the wrong clock.
+      if (next.entry.index === this.#estimate?.until && time > next.entry.stamp - next.leadMs)
+        return this.#estimate.leadMs;
       return /* mark: lead-before-tick */ next.previousMs;
+    }
     let { leadMs } = applied;
     for await (const change of readLeadChanges(log, applied.index + 1, index)) ({ leadMs } = change);
     return leadMs;
@@ -44,8 +50,23 @@ export class ArchiveCalendar implements Pick<LogSource, 'date'> {
     const change = entries.findIndex((entry, i) => i > 0 && leadChangeOf(entry) !== null);
     // The previous lead is checked unless it is the present one, because an older release may have estimated it.
     const leadMs =
-      leadChangeOf(first)?.leadMs ?? (previousMs === this.leadMs() ? previousMs : await this.leadAt(first));
+      leadChangeOf(first)?.leadMs ??
+      (previousMs === this.leadMs() ? previousMs : await this.#leadAfterSegment(first, previousMs));
     return { count: change < 0 ? entries.length : change, leadMs: /* mark: lead-at-entry */ leadMs };
+  }
+
+  /** Releases up to 0.6.0 logged no lead for a machine without a calendar. Their last segment's estimate holds until the first record. */
+  async #leadAfterSegment(first: Entry, previousMs = 0): Promise<number> {
+    const loggedMs = await this.leadAt(first);
+    if (loggedMs > 0 || previousMs === 0) return loggedMs;
+    const { value: next } = await readLeadChanges(
+      this.#log,
+      first.index + 1,
+      this.#appliedLead().index,
+    ).next();
+    if (!next || next.entry.kind === EntryKind.tick) return 0;
+    this.#estimate = { leadMs: previousMs, until: next.entry.index };
+    return previousMs;
   }
 
   #appliedLead(): Pick<Ancestry, 'index' | 'leadMs'> {
@@ -60,7 +81,7 @@ async function* readLeadChanges(
   log: CommittedLog,
   first: number,
   last: number,
-): AsyncGenerator<CalendarLeadChange, void> {
+): AsyncGenerator<CalendarLeadChange & { readonly entry: Entry }, void> {
   for (let next = first; next <= last; ) {
     const entries = await log.read(next, READ_BYTES);
     if (entries.length === 0)
@@ -69,7 +90,7 @@ async function* readLeadChanges(
       );
     for (const entry of entries) {
       const change = leadChangeOf(entry);
-      if (change !== null && entry.index <= last) yield change;
+      if (change !== null && entry.index <= last) yield { ...change, entry };
     }
     next += entries.length;
   }

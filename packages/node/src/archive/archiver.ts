@@ -35,6 +35,10 @@ const CHECKPOINT_LEASE_MS = 600_000;
 const SLICE_MS = 2;
 /** A stopping node waits this long for its last upload. With the rest of its shutdown, that fits into Docker's ten seconds. */
 const LAST_UPLOAD_WAIT_MS = 5_000;
+/** How often that upload checks whether the committed entries are applied. */
+const APPLY_POLL_MS = 50;
+/** The backups count as failed if a leader has chosen no layout after this long. */
+const LAYOUT_TIMEOUT_MS = 60_000;
 /** A program's start waits this long for the choice of the layout, and checks for it at this interval. */
 const LAYOUT_WAIT_MS = 2_000;
 const LAYOUT_POLL_MS = 10;
@@ -71,6 +75,7 @@ export interface ArchiverDeps {
 interface Leadership {
   readonly cluster: ClusterId;
   readonly term: number;
+  readonly electedAt: number;
   readonly writer: Writer;
   readonly ended: AbortController;
   readonly log: LogArchiver;
@@ -259,8 +264,22 @@ export class Archiver {
     // More entries may be committed during an upload.
     for (let reached: number | null = null; !isArchived() && last.log.restorableIndex !== reached; ) {
       reached = last.log.restorableIndex;
-      await last.log.flush();
+      await this.#flushCommitted(last);
     }
+  }
+
+  /** Layout 2 holds only applied entries, so this uploads again once the applier has caught up, or has had its time. */
+  async #flushCommitted(leadership: Leadership): Promise<void> {
+    const { ancestry, platform } = this.#deps;
+    const { log, writer } = leadership;
+    const commit = leadership === this.#leadership ? this.#log.commit : leadership.lastCommit;
+    const isBehind = (): boolean =>
+      writer.status.layout === 2 && (ancestry.current()?.index ?? commit) < commit;
+    const deadline = platform.clock.now() + LAST_UPLOAD_WAIT_MS;
+    if (isBehind()) await log.flush();
+    while (!this.#isClosed && isBehind() && platform.clock.now() < deadline)
+      await new Promise<void>((resolve) => platform.clock.setTimer(APPLY_POLL_MS, resolve));
+    await log.flush();
   }
 
   #knowsOtherLeader(): boolean {
@@ -357,6 +376,7 @@ export class Archiver {
     const leadership: Leadership = {
       cluster,
       term,
+      electedAt: now,
       writer,
       ended: new AbortController(),
       log,
@@ -392,7 +412,7 @@ export class Archiver {
     leadership.ended.abort();
     leadership.lastCommit = this.#log.commit;
     [this.#leadership, this.#previousLeadership] = [null, leadership];
-    if (!this.#isClosed) void (/* mark: last-flush */ leadership.log.flush());
+    if (!this.#isClosed) void (/* mark: last-flush */ this.#flushCommitted(leadership));
   }
 
   /** If this node is a copy, the original's later backups contradict the index and time of its election. */
@@ -410,7 +430,8 @@ export class Archiver {
   }
 
   async #backUp(leadership: Leadership): Promise<void> {
-    const { clock, logger } = this.#deps.platform;
+    const { ancestry, platform } = this.#deps;
+    const { clock, logger } = platform;
     const { signal } = leadership.ended;
     try {
       signal.throwIfAborted();
@@ -421,7 +442,21 @@ export class Archiver {
       }
       signal.throwIfAborted();
       // The log was idle without a layout, and may follow an archived checkpoint long before the next one is uploaded.
-      if (layout !== leadership.writer.status.layout) void leadership.log.flush();
+      if (layout !== leadership.writer.status.layout) {
+        const flushed = leadership.log.flush();
+        // The archived log may have an older leader's estimate of the lead, which dates that leader's checkpoint too.
+        if (leadership.writer.status.layout === 1 && (ancestry.current()?.leadMs ?? 0) > 0) await flushed;
+        signal.throwIfAborted();
+      }
+      if (
+        leadership.writer.status.layout === null &&
+        clock.now() - leadership.electedAt >= LAYOUT_TIMEOUT_MS
+      ) {
+        const reason = leadership.writer.status.waitsFor ?? 'the leader has not applied its log yet';
+        throw new Error(
+          `the backups have not begun, because ${reason}: run smalti status to see whether its state machine has failed`,
+        );
+      }
       const plan = this.#planUpload(leadership);
       if (plan === null) return;
       leadership.isUploading = true;

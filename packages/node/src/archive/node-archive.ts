@@ -124,6 +124,7 @@ export class NodeArchive {
    */
   serve(group: AnyGroup, checkpoints: KvCheckpoints): Archiver {
     const ancestry = ancestryOf(group);
+    ancestry.requireDates();
     this.#ancestry = ancestry;
     this.#archiver = new Archiver({
       group,

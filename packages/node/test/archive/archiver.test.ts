@@ -29,6 +29,8 @@ class Harness {
   role = 'leader';
   /** The log index of the last write. */
   written = 1;
+  /** The number of committed entries that are not applied yet. */
+  unapplied = 0;
   isArchiveDown = false;
   isArchiveHanging = false;
   /** The size, the format and the machine version of the next checkpoint. Each log entry has one byte. */
@@ -93,7 +95,7 @@ class Harness {
         return this.otherSegments.splice(0);
       },
       upload: async () => {
-        const commit = this.written;
+        const commit = this.written - this.unapplied;
         if (this.uploaded.length === 0 || commit === this.archived) return;
         if (this.isLogHanging) await new Promise(() => {});
         await this.#request(LOG_UPLOAD_MS);
@@ -125,7 +127,15 @@ class Harness {
       client: { location: 'memory', trouble: null },
       createWriter: () => Object.assign(this.writer, { checkpoints, log: logUploader }),
       memory,
-      ancestry: { current: () => ({ index: this.written, time: 0, leadMs: 0, epochs: [], origin: null }) },
+      ancestry: {
+        current: () => ({
+          index: this.written - this.unapplied,
+          time: 0,
+          leadMs: 0,
+          epochs: [],
+          origin: null,
+        }),
+      },
       checkpoints: {
         store: { manifests: () => this.manifests, lease, get },
         take: async () => {
@@ -277,6 +287,28 @@ describe('the layout of a leader', () => {
     };
     await harness.sim.runFor(2_000);
     expect(harness).toMatchObject({ archived: 1, uploaded: [0] });
+  });
+
+  it('fails the backup if it stays undecided, and no longer', async () => {
+    const harness = new Harness(await ArchiveMemory.open(''));
+    harness.writer.status.layout = null;
+    await harness.sim.runFor(61_000);
+    expect(harness.archiver.status.error).toContain('has not applied its log');
+    harness.writer.status.layout = 2;
+    await harness.sim.runFor(10_000);
+    expect(harness.archiver.status).toMatchObject({ error: null, uploads: { done: 1, failed: 1 } });
+  });
+
+  it.each(['stops', 'is deposed'])('gets the entries that are applied after the leader %s', async (end) => {
+    const harness = await afterFirstBackup();
+    [harness.writer.status.layout, harness.written, harness.unapplied] = [2, 5, 2];
+    if (end === 'stops') void harness.archiver.finish();
+    else harness.role = 'follower';
+    await harness.sim.runFor(3_000);
+    expect(harness.archived).toBe(3);
+    harness.unapplied = 0;
+    await harness.sim.runFor(2_000);
+    expect(harness).toMatchObject({ archived: 5, warnings: [] });
   });
 
   it('holds uploads while it is undecided, until a clean stop ends the wait', async () => {

@@ -25,6 +25,8 @@ export class AncestryInLog {
   time = 0;
   /** False between the install of a checkpoint and its outcome. */
   isComplete = true;
+  /** The index of the last applied term record, or of the tick before it. */
+  electionIndex = 0;
   readonly #cluster: ClusterId;
   readonly #hasher: Hasher;
   readonly #warn: (text: string) => void;
@@ -66,8 +68,9 @@ export class AncestryInLog {
     if (beginsTerm && !isElectionTick && record?.type !== 'term')
       this.#change(index, (state) => ({ ...state, epochs: [] }));
     if (record !== null) this.#foldRecord(entry, record);
-    else if (kind === EntryKind.tick)
-      this.#foldStep(entry, decodeTimeJump(payloadOf(entry)), isElectionTick ? '' : null);
+    // The jump of an election's tick is only an upper bound. The term record that follows has the step.
+    else if (isElectionTick) this.#foldStep(entry, 0, '');
+    else if (kind === EntryKind.tick) this.#foldStep(entry, decodeTimeJump(payloadOf(entry)), null);
     else if (kind === EntryKind.marker) this.#changes = [];
     else if (kind === EntryKind.outcome) {
       if (this.#tableIndex !== index - 1) this.#adopt(BLANK_STATE, 0);
@@ -111,6 +114,7 @@ export class AncestryInLog {
 
   /** @param newHost the host of a new leader, whose entry always begins an epoch; otherwise null. */
   #foldStep(entry: Entry, jumpMs: number, newHost: string | null): void {
+    if (newHost !== null) this.electionIndex = entry.index;
     const lead = leadChangeOf(entry);
     const stepMs = jumpMs + (lead === null ? 0 : Math.abs(lead.leadMs - lead.previousMs));
     const beginsEpoch = newHost !== null || stepMs >= MIN_CLOCK_STEP_MS;

@@ -5,7 +5,7 @@ import type { Retry } from '../async/retry.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { Driver } from '../driver/driver.ts';
 import { draftRecord, RECORD_RANDOM_BYTES } from '../engine/log/records.ts';
-import type { LeaderIdentity } from '../engine/state/core.ts';
+import type { ClockUse, LeaderIdentity } from '../engine/state/core.ts';
 import type { Applier } from '../machine/applier.ts';
 import type { SkipsInLog } from '../machine/skips-in-log.ts';
 import type { Ticker } from '../machine/ticker.ts';
@@ -26,6 +26,8 @@ export interface AncestryKeeperDeps {
   readonly cluster: ClusterId;
   readonly identity: LeaderIdentity;
   readonly machine: Pick<AnyCheckedMachine, 'calendarLead' | 'checkReads'>;
+  /** Returns true if an archive or a repeating task uses calendar time. */
+  readonly needsDates: () => boolean;
   readonly driver: Pick<Driver, 'hasClockStepped'>;
   readonly applier: Pick<Applier, 'at' | 'version' | 'stopped' | 'fail'>;
   readonly ticker: Pick<Ticker, 'isChangingLead'>;
@@ -69,6 +71,16 @@ export class AncestryKeeper implements AncestryPort {
     return leadMs > 0 || epochs.length > 0 ? leadMs : (stored ?? 0);
   }
 
+  /** The lead that the state machine subtracts from group time. It is 0 for a machine without a calendar. */
+  get visibleLeadMs(): number {
+    return this.#machineLeadMs() ?? 0;
+  }
+
+  get clockUse(): ClockUse {
+    if (this.#hasSwitched) return 'epochs';
+    return this.#deps.machine.calendarLead !== undefined || this.#deps.needsDates() ? 'calendar' : 'none';
+  }
+
   /** True if the lead was logged before the machine version that has a calendar. */
   get machineLacksLead(): boolean {
     return this.inLog.state.leadMs > 0 && this.#machineLeadMs() === 0;
@@ -89,6 +101,7 @@ export class AncestryKeeper implements AncestryPort {
     const { state, time, isComplete } = this.inLog;
     // No outcome follows the checkpoint of a restored cluster until its first leader logs one.
     if (!isComplete && !this.#leadsWithEarlierTermsApplied) return null;
+    if (this.#awaitsFirstLead) return null;
     const leadMs = this.#hasSwitched ? state.leadMs : this.leadMs;
     return leadMs === null ? null : { ...state, index: this.#deps.applier.at.index, time, leadMs };
   }
@@ -163,6 +176,13 @@ export class AncestryKeeper implements AncestryPort {
 
   get #hasSwitched(): boolean {
     return this.inLog.state.epochs.length > 0;
+  }
+
+  /** True from an election until the lead is applied that earlier leaders have not logged. */
+  get #awaitsFirstLead(): boolean {
+    const { applier, ticker } = this.#deps;
+    if (this.#hasSwitched || applier.stopped || applier.at.index !== this.inLog.electionIndex) return false;
+    return this.leadMs === 0 && ticker.isChangingLead;
   }
 
   get #leadsWithEarlierTermsApplied(): boolean {

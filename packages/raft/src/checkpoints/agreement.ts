@@ -69,7 +69,7 @@ export class Agreement {
     skipsAcross: (index: Index) => boolean,
     stateBytes: () => number,
     formatChoice: Pick<FormatChoice, 'choose' | 'onProposed'>,
-    draftTable: () => readonly EntryDraft[] = () => [],
+    draftTable: () => readonly EntryDraft[],
   ) {
     this.#draftTable = draftTable;
     this.#formatChoice = formatChoice;

@@ -25,6 +25,8 @@ export interface Consensus {
   readonly commit: Index;
   /** Group time, in milliseconds. On a follower it is an estimate. */
   readonly groupTime: number;
+  /** True if anything uses calendar time, so that this node logs its changes as leader. */
+  readonly keepsCalendar: boolean;
   /** The change of calendar time that this node must log as leader; null if the applied lead stands. */
   readonly dueCalendarLead: CalendarLeadChange | null;
   /** Returns the term of the entry at `index`, or undefined if it is unknown. */
@@ -54,6 +56,7 @@ export const UNINITIALIZED_CONSENSUS: Consensus = {
   changing: false,
   commit: 0 as Index,
   groupTime: 0,
+  keepsCalendar: false,
   dueCalendarLead: null,
   termAt: () => undefined,
   peerOf: () => null,

@@ -24,7 +24,7 @@ import type { Effect, EngineRole, Input, LogMetadata, ProposalPosition } from '.
 import { decodeEntryConfiguration } from '../engine/log/log.ts';
 import type { ChangeRefusal, ConfigurationChange } from '../engine/membership/membership.ts';
 import type { Message } from '../engine/messages.ts';
-import type { EngineOptions } from '../engine/state/core.ts';
+import type { ClockUse, EngineOptions } from '../engine/state/core.ts';
 import type { StalenessBound } from '../engine/state/substates.ts';
 import type { CalendarLeadChange } from '../engine/time/calendar.ts';
 import type { EngineView, PeerView, SessionView } from '../engine/view.ts';
@@ -75,6 +75,8 @@ export interface DriverPort {
   calendar?(): {
     /** The applied lead of group time over calendar time, or null if it is unknown. */
     readonly leadMs: number | null;
+    readonly visibleLeadMs: number;
+    readonly clockUse: ClockUse;
     readonly machineLacksLead: boolean;
     readonly isClockStepDue: boolean;
   };
@@ -210,13 +212,17 @@ export class Driver implements Consensus {
     if (!this.#engine.knowsTime(now)) return { groupTime: null, aheadMs: null };
     const wall = this.#clock.wallNow();
     const groupTime = this.#engine.groupTime(now, wall);
-    const leadMs = this.#port.calendar?.().leadMs ?? 0;
+    const leadMs = this.#port.calendar?.().visibleLeadMs ?? 0;
     const aheadMs = Math.floor(wall) - (groupTime - leadMs);
     return leadMs === 0 ? { groupTime, aheadMs } : { groupTime, aheadMs, leadMs };
   }
 
+  get keepsCalendar(): boolean {
+    return (this.#port.calendar?.().clockUse ?? 'none') !== 'none';
+  }
+
   get dueCalendarLead(): CalendarLeadChange | null {
-    const previousMs = this.leads ? (this.#port.calendar?.().leadMs ?? null) : null;
+    const previousMs = this.leads && this.keepsCalendar ? (this.#port.calendar?.().leadMs ?? null) : null;
     if (previousMs === null) return null;
     const leadMs = this.#engine.dueCalendarLead(this.#clock.now(), this.#clock.wallNow(), previousMs);
     if (leadMs !== null) return { leadMs, previousMs };

@@ -33,8 +33,8 @@ export function stageEntries(core: Core, entries: readonly Entry[]): void {
 /** Leader only: returns the timestamp for new entries. If group time has jumped, this first appends the entry that records the jump. */
 export function nextStamp(core: Core): number {
   const stamp = groupTime(core, core.now, core.wall);
-  const jumpMs = stageJumpTick(core, stamp);
-  if (jumpMs > 0) stageDraft(core, draftRecord({ type: 'clock', jumpMs, lead: null }), stamp);
+  const { jumpMs, hasTick } = stageJumpTick(core, stamp);
+  if (jumpMs > 0 && !hasTick) stageDraft(core, draftRecord({ type: 'clock', jumpMs, lead: null }), stamp);
   return stamp;
 }
 
@@ -43,7 +43,8 @@ export function stageElection(core: Core): number {
   const { identity } = core.options;
   core.clocks.steady = core.timeReference.time - core.timeReference.at;
   const stamp = groupTime(core, core.now, core.wall);
-  const jumpMs = stageJumpTick(core, stamp);
+  // After a restart, the tick's jump also covers the idle time since the last entry. Only the record has the exact step.
+  const { jumpMs } = stageJumpTick(core, stamp);
   const draft =
     identity === undefined
       ? { kind: EntryKind.empty, payload: new Uint8Array(0) }
@@ -57,14 +58,13 @@ export function stageElection(core: Core): number {
   return stamp;
 }
 
-/** Appends the tick that leases need before this timestamp. Returns the step of the clock that the caller must still log, or 0. */
-function stageJumpTick(core: Core, stamp: number): number {
+/** Appends the tick that leases need before this timestamp. `jumpMs` is the step of the clock, or 0. */
+function stageJumpTick(core: Core, stamp: number): { jumpMs: number; hasTick: boolean } {
   const stepMs = clockStepMs(core, stamp, core.now);
   core.clocks.steady = stamp - core.now;
   const tick = tickForTimeJump(core, stamp, stepMs);
-  if (tick === null) return stepMs;
-  stageDraft(core, tick, stamp);
-  return 0;
+  if (tick !== null) stageDraft(core, tick, stamp);
+  return { jumpMs: stepMs, hasTick: tick !== null };
 }
 
 function stageDraft(core: Core, draft: EntryDraft, stamp: number): void {

@@ -86,6 +86,8 @@ export interface GroupComponents extends GroupContext {
   /** Resends the commands that were sent to the previous leader, because they may be lost. */
   leaderLost(): void;
   readonly rounds: Pick<Rounds, 'holdsLog' | 'close'>;
+  /** True if an archive or a repeating task uses calendar time. */
+  readonly needsDates: boolean;
   /** Null unless the state machine is a service. */
   readonly serviceLeadership: { update(): void } | null;
   /** Retries the forwarded commands and reads that were held back. */

@@ -73,11 +73,16 @@ export function drainActions(group: object, timeoutMs?: number): Promise<void> |
   return probesByGroup.get(group)?.actionDrain?.stop(ms) ?? null;
 }
 
+interface GroupAncestry extends AncestryPort {
+  /** Makes this node log calendar time whenever it leads, even before the switch and for a state machine without a calendar. */
+  requireDates(): void;
+}
+
 /** The key is the group's log, which a wrapper around the group passes on. */
-const ancestryByLog = sharedState('groupAncestries', new WeakMap<CommittedLog, AncestryPort>());
+const ancestryByLog = sharedState('groupAncestries', new WeakMap<CommittedLog, GroupAncestry>());
 
 /** Returns the port through which an archive reads and extends the ancestry of a group's log. */
-export function ancestryOf({ log }: { readonly log?: CommittedLog | undefined }): AncestryPort {
+export function ancestryOf({ log }: { readonly log?: CommittedLog | undefined }): GroupAncestry {
   const port = log === undefined ? undefined : ancestryByLog.get(log);
   invariant(port !== undefined, 'the group has the log that its node created');
   return port;
@@ -110,10 +115,13 @@ export class GroupFacade<Command, Query, Result>
       take: (signal) => this.#takeCheckpoint(signal),
     };
     this.log = createCommittedLog(runtime);
-    ancestryByLog.set(
-      this.log,
-      createAncestryPort(() => runtime.replica?.ancestry),
-    );
+    ancestryByLog.set(this.log, {
+      ...createAncestryPort(() => runtime.replica?.ancestry),
+      requireDates: () => {
+        runtime.needsDates = true;
+        runtime.wake();
+      },
+    });
     this.when = new GroupWhen(runtime.events, runtime, clock);
   }
 

@@ -117,6 +117,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
   readonly serviceLeadership: ServiceLeadership | null;
   readonly actionDrain: ActionDrain | undefined;
   readonly shutdown = new Shutdown(this);
+  needsDates: boolean;
   transportGroup: TransportGroup | null = null;
   replica: Replica | null = null;
   sync: SyncHost | null = null;
@@ -168,6 +169,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
     const service = serviceOf(machine.inner);
     service?.attach(createServiceHost(this));
     this.service = service;
+    this.needsDates = service?.hasRepetitions?.() === true;
     this.actionDrain = service && new ActionDrain(this, service);
     this.serviceLeadership = service === undefined ? null : new ServiceLeadership(this, service);
     const preparation =

@@ -94,6 +94,7 @@ export class Ticker {
    */
   tickBeforeCommands(): boolean {
     if (this.#stopped || !this.#context.consensus.leads) return true;
+    if (this.#ignoresTime && !this.#context.consensus.keepsCalendar) return true;
     if (!this.#hasAppliedEarlierTerms()) return false;
     // A read is answered before a later command of its handle at the latest, so the tick that it waits for must precede the commands.
     if (!this.#proposeCalendarLead() && this.#held.length > 0 && this.#tickInFlight === null && this.#isDue())

@@ -112,6 +112,7 @@ it('H40: a leader counts reports by the configuration at the marker, not by the 
     () => false,
     () => 0,
     FORMAT_CHOICE,
+    () => [],
   );
   agreement.poll(0);
   expect(outcomes).toEqual([]);
@@ -182,6 +183,7 @@ it('a leader spaces out requested markers', () => {
     () => false,
     () => 0,
     FORMAT_CHOICE,
+    () => [],
   );
   agreement.poll(7);
   expect(last).toBe(11);

@@ -92,3 +92,11 @@ it('a tick that another leader truncated is not awaited when this node leads aga
   await look();
   expect(proposed).toEqual([2, 4]);
 });
+
+it.each([false, true])(
+  'a new leader holds the commands of a plain machine only for a calendar (%s)',
+  (keepsCalendar) => {
+    const context = { consensus: { leads: true, term: 3, keepsCalendar }, applied: () => ({ term: 2 }) };
+    expect(new Ticker({}, context as never, () => {}).tickBeforeCommands()).toBe(!keepsCalendar);
+  },
+);

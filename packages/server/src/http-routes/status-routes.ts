@@ -111,7 +111,7 @@ interface NodeFacts {
   readonly plugins: readonly PluginStatus[];
   /** The hold on a service's tasks: the group time `since` which it is set, and `warnings` about members that may ignore it; null without one. */
   readonly taskHold: TaskHold | null;
-  /** How far group time is ahead of calendar time, in milliseconds; null while this node does not know. */
+  /** The logged lead of group time over calendar time, in milliseconds; null while unknown. A service logs one only with an archive or `repeat`. */
   readonly calendarLeadMs: number | null;
   /** `sha256` of the whole state at `index`, which is the same on all nodes. */
   readonly digest: Digest | null;

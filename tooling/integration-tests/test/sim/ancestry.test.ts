@@ -65,6 +65,19 @@ describe.each(MACHINES)('the epochs of a machine %s', (_, machine) => {
     expect(one.reduce((sum, { jumpMs }) => sum + jumpMs, 0)).toBeCloseTo(MINUTE_MS, -2);
   });
 
+  it('have no jump if a follower restarts in an idle group, and is elected', async () => {
+    const cluster = await switchedCluster({ machine, checkpoints: { everyMs: 60 * MINUTE_MS } });
+    await cluster.sim.runFor(MINUTE_MS);
+    for (const { id } of await cluster.followers()) {
+      await cluster.restart(id);
+      await cluster.sim.runFor(2_000);
+    }
+    cluster.kill((await cluster.untilLeader()).id);
+    await cluster.sim.runFor(5_000);
+    const { epochs } = await agreedAncestry(cluster);
+    expect(Math.max(...epochs.slice(1).map(({ jumpMs }) => jumpMs))).toBe(0);
+  });
+
   it.each([
     [1, 2_000],
     [3, 2_000],
@@ -88,10 +101,13 @@ it.each([true, false])(
     const options = { checkpoints: { keepBytes: 0 }, sync: () => [snapshotSync()] };
     const cluster = await (isSwitched ? switchedCluster(options) : tallyCluster(options).ready());
     const [[lagging], { group }] = [await cluster.followers(), await cluster.untilLeader()];
+    ancestryOf(group).requireDates();
     cluster.kill(lagging.id);
     await stepClocks(cluster, -60 * MINUTE_MS);
     const before = await agreedAncestry(cluster);
     expect(Math.round(before.leadMs / MINUTE_MS)).toBe(60);
+    // The machine's time is still ahead, which the status must show.
+    expect(Math.round((group.status().clock.aheadMs ?? 0) / MINUTE_MS)).toBe(-60);
     for (let count = 0; count < 3; count++) {
       await cluster.sim.complete(group.execute('word'));
       await cluster.sim.complete(group.checkpoints.take());
@@ -113,6 +129,18 @@ it('a replica whose machine has failed keeps its ancestry, so that the applied e
   await cluster.sim.runFor(10_000);
   expect(ancestryOf(group).current()).toEqual(before);
   await expect(ancestryOf(group).appendEntry(signal)).rejects.toThrow('has stopped applying');
+});
+
+it('a group logs no lead until it needs dates, and dates nothing before that lead is applied', async () => {
+  const cluster = await tallyCluster({ size: 1 }).ready();
+  const before = await agreedAncestry(cluster);
+  await stepClocks(cluster, -MINUTE_MS);
+  expect(await agreedAncestry(cluster)).toEqual(before);
+  const port = ancestryOf(cluster.member('n1').group);
+  port.requireDates();
+  expect(port.current()).toBeNull();
+  await cluster.sim.runFor(1_000);
+  expect(port.current()?.leadMs).toBeCloseTo(MINUTE_MS, -2);
 });
 
 describe('the switch', () => {

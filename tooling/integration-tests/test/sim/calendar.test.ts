@@ -161,6 +161,7 @@ describe('calendar time', () => {
     for (const id of cluster.ids) {
       await cluster.sim.runFor(2_000);
       expect(storedMinutes()).toEqual([0, 0, 0]);
+      expect(leadMinutes(cluster)).toEqual([0, 0, 0]);
       cluster.kill(id);
       await cluster.boot(id);
       await cluster.converge();

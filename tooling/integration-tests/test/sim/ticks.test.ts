@@ -106,7 +106,7 @@ describe('group time', () => {
     await cluster.sim.runFor(1_100);
     expect(await cluster.isHeld(follower, 'a')).toBe(false);
     for (const { group } of [leader, follower])
-      expect(Math.round((group.status().clock.leadMs ?? 0) / HOUR_MS)).toBe(6);
+      expect(Math.round((group.status().clock.aheadMs ?? 0) / HOUR_MS)).toBe(-6);
   });
 
   it('H18: includes the time for which all machines slept, under the same leader and under a new one', async () => {

@@ -271,6 +271,8 @@ export interface TaskHooks {
   nextTaskAt(): number;
   /** Leader only: counts the attempts of actions from their claims to their recorded results. A service of release 0.6.0 lacks it. */
   runningActions?(): number;
+  /** Returns true if the service declares repeating tasks, which need calendar time. */
+  hasRepetitions?(): boolean;
   /** Lists and controls tasks through a handle of the group, as the service's definition does. */
   scheduled(group: {
     execute(command: unknown): Promise<{ readonly result: unknown }>;

@@ -35,7 +35,7 @@ interface LeaderFacts {
 }
 
 export type LogRecord =
-  /** An election's entry. `jumpMs` is a jump of group time that no tick has reported. */
+  /** An election's entry. `jumpMs` is the step of the clock at the election, even if a tick precedes this entry. */
   | ({ readonly type: 'term'; readonly jumpMs: number } & LeaderFacts)
   /** A jump of group time, or a new lead, for which the state machine gets no tick. */
   | { readonly type: 'clock'; readonly jumpMs: number; readonly lead: CalendarLeadChange | null }

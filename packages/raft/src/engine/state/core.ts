@@ -24,6 +24,9 @@ export interface LeaderIdentity {
   randomBytes(length: number): Uint8Array;
 }
 
+/** A calendar follows the clocks backwards too. Epochs need a calendar, and must also distinguish drift from steps. */
+export type ClockUse = 'none' | 'calendar' | 'epochs';
+
 /** The timeouts, in milliseconds, and limits of one engine. */
 export interface EngineOptions {
   readonly self: MemberKey;
@@ -58,6 +61,8 @@ export interface EngineOptions {
   readonly trustsLog?: boolean;
   /** True if the state machine has leases, in which case jumps of group time must be logged. */
   readonly logsTimeJumps?: boolean;
+  /** Returns what the log must record of the clocks, besides group time. A quiescent leader asks for clocks only as often as that needs. */
+  readonly clockUse?: () => ClockUse;
   /** Without an identity, a leader logs no records: the entry of its election is empty, as in plain Raft. */
   readonly identity?: LeaderIdentity;
   /** True if no holder of a lease in the recovered state is still running. */

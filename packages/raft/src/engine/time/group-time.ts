@@ -125,8 +125,11 @@ export function isClockRequestDue(core: Core): boolean {
   const { clocks, now, wall } = core;
   if (now < clocks.askedAt + CLOCK_REQUEST_INTERVAL_MS) return false;
   const aheadMs = wall - groupTime(core, now, wall);
-  // A clock that is ahead asks earlier, so that a quiescent group follows drift before it would count as a step.
-  if (aheadMs > -CLOCK_SKEW_THRESHOLD_MS && aheadMs < CLOCK_SKEW_THRESHOLD_MS / 2) return false;
+  const use = core.options.clockUse?.() ?? 'none';
+  // A quiescent group with epochs asks earlier, so that it follows drift before that would count as a step.
+  const isAhead = aheadMs >= CLOCK_SKEW_THRESHOLD_MS / (use === 'epochs' ? 2 : 1);
+  const isBehind = use !== 'none' && aheadMs <= -CLOCK_SKEW_THRESHOLD_MS;
+  if (!isAhead && !isBehind) return false;
   clocks.askedAt = now;
   return true;
 }

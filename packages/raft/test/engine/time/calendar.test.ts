@@ -7,6 +7,7 @@ import {
   decodeCalendarLeadChange,
   encodeCalendarLead,
 } from '../../../src/engine/time/calendar.ts';
+import { isClockRequestDue } from '../../../src/engine/time/group-time.ts';
 import { decodeTimeJump } from '../../../src/engine/time/time-jumps.ts';
 import { EngineHarness, type EngineHarnessOptions, messagesTo } from '../support/engine-harness.ts';
 import { key } from '../support/members.ts';
@@ -23,7 +24,7 @@ class Leader extends EngineHarness {
   readonly #rounds = new Map<string, number>();
 
   constructor(ownAheadMs: number, options: EngineHarnessOptions = {}) {
-    const tune = { electionMinMs: 60_000, electionMaxMs: 60_001 };
+    const tune = { clockUse: () => 'calendar' as const, electionMinMs: 60_000, electionMaxMs: 60_001 };
     super({ lastStamp: TRUE_WALL_MS + 2 * HOUR_MS, tune, ...options });
     this.wallAhead = TRUE_WALL_MS + ownAheadMs;
     const others = [...(options.voters ?? ['b', 'c']), ...(options.outgoing ?? [])].filter(
@@ -150,4 +151,21 @@ it('a tick has the new and the previous lead after its jump, in eight bytes each
     decodeCalendarLead(sample),
     decodeCalendarLead(sample.subarray(0, 8)),
   ]).toEqual([0, 2 * HOUR_MS, null]);
+});
+
+it.each([
+  ['none', [1_000]],
+  ['calendar', [-1_000, 1_000]],
+  ['epochs', [-1_000, 700, 1_000]],
+])('a quiescent leader with the clock use %s asks for clocks at the skews %j', (use, skews) => {
+  const asks = (aheadMs: number): boolean =>
+    isClockRequestDue({
+      options: { clockUse: () => use },
+      clocks: { askedAt: Number.NEGATIVE_INFINITY },
+      timeReference: { time: TRUE_WALL_MS, at: 0 },
+      lastStamp: 0,
+      now: 0,
+      wall: TRUE_WALL_MS + aheadMs,
+    } as never);
+  expect([-1_000, -700, 0, 700, 1_000].filter(asks)).toEqual(skews);
 });
