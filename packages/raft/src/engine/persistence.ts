@@ -1,4 +1,4 @@
-import { type Cursor, type Entry, EntryKind, type Index, invariant, SmaltiError } from '@smalti/core';
+import { type Cursor, type Entry, type Index, invariant, SmaltiError } from '@smalti/core';
 import type { EntryDraft } from '@smalti/core/internal';
 import type { LogMetadata } from './io.ts';
 import { type ConfigurationAt, EngineLog } from './log/log.ts';
@@ -45,16 +45,8 @@ export function stageElection(core: Core): number {
   const stamp = groupTime(core, core.now, core.wall);
   // After a restart, the tick's jump also covers the idle time since the last entry. Only the record has the exact step.
   const { jumpMs } = stageJumpTick(core, stamp);
-  const draft =
-    identity === undefined
-      ? { kind: EntryKind.empty, payload: new Uint8Array(0) }
-      : draftRecord({
-          type: 'term',
-          jumpMs,
-          random: identity.randomBytes(RECORD_RANDOM_BYTES),
-          host: identity.host,
-        });
-  stageDraft(core, draft, stamp);
+  const random = identity.randomBytes(RECORD_RANDOM_BYTES);
+  stageDraft(core, draftRecord({ type: 'term', jumpMs, random, host: identity.host }), stamp);
   return stamp;
 }
 

@@ -63,8 +63,7 @@ export interface EngineOptions {
   readonly logsTimeJumps?: boolean;
   /** Returns what the log must record of the clocks, besides group time. A quiescent leader asks for clocks only as often as that needs. */
   readonly clockUse?: () => ClockUse;
-  /** Without an identity, a leader logs no records: the entry of its election is empty, as in plain Raft. */
-  readonly identity?: LeaderIdentity;
+  readonly identity: LeaderIdentity;
   /** True if no holder of a lease in the recovered state is still running. */
   readonly leasesAreOrphaned?: boolean;
 }

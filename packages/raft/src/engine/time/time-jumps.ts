@@ -57,11 +57,9 @@ function allowUnloggedJump(core: Core, stamp: number): void {
  * Leader only: returns the step that group time has taken to reach `time`, or 0. The excess over `stampCeiling` would not do, because
  * that ceiling gains almost a minute in an idle hour.
  */
-export function clockStepMs({ clocks, options, lastStamp }: Core, time: number, now: number): number {
+export function clockStepMs({ clocks, lastStamp }: Core, time: number, now: number): number {
   const stepMs = time - now - clocks.steady;
-  return stepMs < MIN_CLOCK_STEP_MS || lastStamp === 0 || options.identity === undefined
-    ? 0
-    : Math.round(stepMs);
+  return stepMs < MIN_CLOCK_STEP_MS || lastStamp === 0 ? 0 : Math.round(stepMs);
 }
 
 /** Called by the leader whenever a heartbeat is due, so that drift never adds up to a step. */
@@ -82,9 +80,7 @@ export function tickForTimeJump(core: Core, stamp: number, stepMs: number): Entr
   // The genesis entry has no timestamp, and no lease exists before the first entry that has one.
   if (!core.options.logsTimeJumps || core.lastStamp === 0) return null;
   const beginsTerm = core.log.last.term !== core.term;
-  const random = beginsTerm
-    ? core.options.identity?.randomBytes(ELECTION_TICK_BYTES - JUMP_BYTES)
-    : undefined;
+  const random = beginsTerm ? core.options.identity.randomBytes(ELECTION_TICK_BYTES - JUMP_BYTES) : undefined;
   const payload = new Uint8Array(random === undefined ? JUMP_BYTES : ELECTION_TICK_BYTES);
   writeSafeInteger(new DataView(payload.buffer), 0, Math.max(stepMs, Math.ceil(stamp + SLACK_MS - ceiling)));
   payload.set(random ?? [], JUMP_BYTES);

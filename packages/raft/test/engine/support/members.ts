@@ -110,6 +110,7 @@ export function createEngineOptions(
     self,
     framer,
     seed,
+    identity: { host: 'host', randomBytes: (length) => new Uint8Array(length).fill(seed) },
     ...TIMING,
     leaseMs: 0,
     maxAppendBytes: 4096,

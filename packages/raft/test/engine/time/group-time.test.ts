@@ -1,6 +1,7 @@
 import { EntryKind, payloadOf, type Term } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import type { Effect } from '../../../src/engine/io.ts';
+import { recordOf } from '../../../src/engine/log/records.ts';
 import type { Message } from '../../../src/engine/messages.ts';
 import { decodeTimeJump } from '../../../src/engine/time/time-jumps.ts';
 import {
@@ -184,8 +185,10 @@ describe('a jump of group time', () => {
     expect(jumpsBefore(harness)).toEqual([]);
   });
 
-  it('is not logged for a machine without leases', () => {
-    expect(jumpsBefore(lagThenCatchUp({}))).toEqual([]);
+  it('is logged in a record, and not in a tick, for a machine without leases', () => {
+    const effects = lagThenCatchUp({}).step({ type: 'propose', drafts: [DRAFT], writers: [] });
+    const records = persists(effects).flatMap(({ entries }) => entries.map((entry) => recordOf(entry)));
+    expect(records).toEqual([{ type: 'clock', jumpMs: expect.closeTo(7_000, -1), lead: null }, null]);
   });
 
   it('is not logged while time runs normally, even with many entries per millisecond', () => {
