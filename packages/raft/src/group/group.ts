@@ -21,6 +21,7 @@ import {
 import { type AncestryPort, sharedState } from '@smalti/core/internal';
 import { createAncestryPort } from '../ancestry/ancestry-keeper.ts';
 import type { Checkpoints, TakenCheckpoint } from '../api/checkpoints.ts';
+import { resolveActionDrainMs } from '../api/defaults.ts';
 import { callError, errorWithCause, indexPassedError } from '../api/errors.ts';
 import type { EventOptions, GroupEvent } from '../api/events.ts';
 import type { CommandOutcome, Group, GroupHandle, SessionOptions } from '../api/group.ts';
@@ -32,7 +33,6 @@ import type { SkipOptions, SkippedCommand } from '../api/skips.ts';
 import type { GroupStatus } from '../api/status.ts';
 import type { GroupTopics } from '../api/topics.ts';
 import { checkCallOptions, checkSignal, resolveImmediately, waitFor } from '../api/wait-for.ts';
-import { resolveActionDrainMs } from '../api/defaults.ts';
 import type { When } from '../api/when.ts';
 import { awaitCallback } from '../async/await-callback.ts';
 import { Handle } from '../calls/handle.ts';

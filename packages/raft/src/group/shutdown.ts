@@ -63,8 +63,8 @@ export class Shutdown implements GroupShutdown {
       else this.#group.membership.departure.beforeClose(() => this.#stopLeading(finish));
       this.#group.wake();
     };
-    const draining = this.#group.actionDrain?.stop();
-    if (draining) void draining.then(depart);
+    const draining = this.#group.actionDrain?.stop() ?? null;
+    if (draining !== null) void draining.then(depart);
     else depart();
     return this.#closePromise;
   }
