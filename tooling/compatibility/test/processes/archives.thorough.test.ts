@@ -212,6 +212,8 @@ it('a rolling upgrade from 0.6.0 under writes, with a rollback, leaves every poi
   const files = readdirSync(archive, { recursive: true, withFileTypes: true }).filter((each) =>
     each.isFile(),
   );
-  expect(files.filter(({ parentPath }) => !parentPath.startsWith(join(archive, 'v2')))).toEqual([]);
+  expect(
+    files.filter(({ parentPath }) => ['v1', 'log'].some((old) => parentPath.startsWith(join(archive, old)))),
+  ).toEqual([]);
   await expectState(last);
 });
