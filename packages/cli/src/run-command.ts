@@ -49,7 +49,7 @@ export async function runCommand(deps: NodeDeps): Promise<void> {
         (await import('./copy/run-copy.ts')).runCopy(settings, output, interruptSignal()),
       doctor: (settings) => runDoctor(withPlugins(settings), output),
       backup: (settings) => runBackup(settings, output),
-      dump: (settings) => runDump(settings, output),
+      dump: (settings) => runDump(settings, output, process.stdout, interruptSignal()),
       verify: (settings) => runVerify(settings, output),
       forget: (settings) => runForget(settings, output),
       restore: (settings, keys) =>

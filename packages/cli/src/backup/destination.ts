@@ -15,11 +15,12 @@ const PIPE_READER_POLL_MS = 50;
 export type Stdout = Writable & { readonly fd?: number; readonly isTTY?: boolean };
 
 /**
- * The destination of a backup. The backup is downloaded to `staged` and verified there, so the destination never receives a corrupt
+ * The destination of a backup. The backup is downloaded to a staging file and verified there, so the destination never receives a corrupt
  * backup.
  */
 export interface Destination {
-  readonly staged: BackupFile;
+  /** Returns the staging file. A stream creates it on the first call. */
+  stage(): Promise<BackupFile>;
   /** True if the backup goes to standard output, which must then carry nothing else. */
   readonly isStdout: boolean;
   /** Writes bytes that need no verification. A stream receives them at once, and a file with `deliver`. */
@@ -42,7 +43,7 @@ export async function openDestination(name: string, force: boolean, stdout: Stdo
       throw new UsageError('FILE', name, 'is a terminal; redirect the output, or give a file name');
     const write = (bytes: Uint8Array): Promise<void> =>
       new Promise((done, fail) => void stdout.write(bytes, (error) => (error ? fail(error) : done())));
-    return await streamDestination('standard output', true, { write, close: async () => {} });
+    return streamDestination('standard output', true, { write, close: async () => {} });
   }
   if (found?.isDirectory()) throw new UsageError('FILE', name, 'is a directory; give a file name');
   if (found?.isBlockDevice() && !force)
@@ -53,10 +54,23 @@ export async function openDestination(name: string, force: boolean, stdout: Stdo
       throw error instanceof UsageError ? error : toWriteError(name, error);
     },
   );
-  return await streamDestination(name, false, {
+  return streamDestination(name, false, {
     write: (bytes) => handle.writeFile(bytes),
     close: () => handle.close(),
   });
+}
+
+/** @throws UsageError if writing the destination would replace the file `source`. */
+export async function refuseOverwriting(source: string, name: string): Promise<void> {
+  const read = source === '-' || name === '-' ? null : await stat(source, { bigint: true }).catch(() => null);
+  if (read === null || !read.isFile()) return;
+  // This refuses a loop of links.
+  await statOrNull(name);
+  for (const path of [name, `${await followLinks(name)}.part`]) {
+    const written = await stat(path, { bigint: true }).catch(() => null);
+    if (written?.dev === read.dev && written.ino === read.ino)
+      throw new UsageError('FILE', name, `would overwrite the source ${source}; choose another name`);
+  }
 }
 
 /** The backup is named `NAME.part` until it is complete and on disk. */
@@ -73,7 +87,7 @@ async function fileDestination(name: string, force: boolean): Promise<Destinatio
   if (await isRegularFile(temporary)) await rm(temporary).catch(() => {});
   const staged = await BackupFile.create(temporary);
   return {
-    staged,
+    stage: async () => staged,
     isStdout: false,
     write: (bytes) => staged.append(bytes),
     async deliver() {
@@ -94,22 +108,23 @@ async function fileDestination(name: string, force: boolean): Promise<Destinatio
   };
 }
 
-async function streamDestination(
+function streamDestination(
   name: string,
   isStdout: boolean,
   stream: { write(bytes: Uint8Array): Promise<void>; close(): Promise<void> },
-): Promise<Destination> {
-  const staged = await BackupFile.temporary('the downloaded backup').catch(async (error: unknown) => {
-    await stream.close();
-    throw error;
-  });
+): Destination {
+  let staged: BackupFile | null = null;
   const write = (bytes: Uint8Array): Promise<void> =>
     stream.write(bytes).catch((error: unknown) => Promise.reject(toWriteError(name, error)));
   return {
-    staged,
+    async stage() {
+      staged ??= await BackupFile.temporary('the downloaded backup');
+      return staged;
+    },
     isStdout,
     write,
     async deliver(progress) {
+      if (staged === null) return;
       let done = 0;
       for await (const bytes of staged.pieces()) {
         await write(bytes);
@@ -118,7 +133,7 @@ async function streamDestination(
       }
     },
     async close() {
-      await staged.close();
+      await staged?.close();
       await stream.close();
     },
   };

@@ -50,9 +50,12 @@ export async function inspectTasks(
 ): Promise<RestoredTasks> {
   if (!(await mayBeService(settings))) return { summary: null, hold: null };
   const { machine, holdTasks = false } = settings;
+  const { logWritesSince = Number.POSITIVE_INFINITY } = machine as { readonly logWritesSince?: number };
   const root = decodeRoot(target.checkpoint.parts.get(target.checkpoint.manifest.root) as Uint8Array);
   const { summary, time, version, hasSwitchKey } = await scanTasks(root, target, log).catch(
     (error: Error) => {
+      // Only the scan could tell whether this state can be held.
+      if (holdTasks && root.machine.version < logWritesSince) throw error;
       warn(
         `cannot read the restored tasks (${error.message}); some may be due. ${holdTasks ? `All ${RELEASE_ADVICE}` : HOLD_ADVICE}`,
       );
@@ -60,7 +63,6 @@ export async function inspectTasks(
     },
   );
   if (!holdTasks) return { summary, hold: null };
-  const { logWritesSince = Number.POSITIVE_INFINITY } = machine as { readonly logWritesSince?: number };
   if (!hasSwitchKey && version < logWritesSince) {
     const rule = `needs a service that logs its writes, but this state of version ${version} comes from before that switch, and has no tasks: run the command again without this flag`;
     throw new UsageError('--hold-tasks', undefined, rule);

@@ -43,9 +43,10 @@ export async function runBackup(
   const destination = await openDestination(file, force, stdout);
   const messages = destination.isStdout ? { ...output, out: output.error } : output;
   try {
-    const { failure, stale } = await download(settings, destination.staged, messages);
+    const staged = await destination.stage();
+    const { failure, stale } = await download(settings, staged, messages);
     if (failure !== null && !stale) return printFailure(failure, json, messages);
-    const summary = summarizeBackup(file, await verify(destination.staged, json, messages));
+    const summary = summarizeBackup(file, await verify(staged, json, messages));
     await withProgress('writing', json ? null : messages, (progress) => destination.deliver(progress));
     if (failure === null) printSummary(summary, 'backed up and verified', json, messages);
     else {

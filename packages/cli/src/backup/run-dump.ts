@@ -1,10 +1,10 @@
 import { chunksOfDownload, openBackup } from '@smalti/backup/internal';
-import { SmaltiError } from '@smalti/core';
+import { onAbort, SmaltiError } from '@smalti/core';
 import { type CheckpointRoot, StateSection } from '@smalti/core/checkpoint';
 import { definedNameOf } from '@smalti/machine/offline';
 import { UsageError } from '@smalti/node/internal';
 import { nodeHasher } from '@smalti/platform-node';
-import { BackupFile, type Stdin } from '../backup-file/backup-file.ts';
+import { BackupFile } from '../backup-file/backup-file.ts';
 import { type DumpHeader, writeDump } from '../dump/dump-format.ts';
 import { type ReplayedState, replayHandlers, replayWrites, type StoredState } from '../dump/stored-state.ts';
 import { type Failure, sendRequest } from '../requests/http-request.ts';
@@ -14,7 +14,7 @@ import { cell } from '../terminal/format.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
 import { type ProgressCallback, withProgress } from '../terminal/progress.ts';
 import { ArchiveSource, formatTime, signal } from './archive-source.ts';
-import { type Destination, openDestination, type Stdout } from './destination.ts';
+import { type Destination, openDestination, refuseOverwriting, type Stdout } from './destination.ts';
 import { download } from './run-backup.ts';
 import { checkMachine } from './run-restore.ts';
 
@@ -45,14 +45,22 @@ export async function runDump(
   settings: DumpSettings,
   streams: Output,
   stdout: Stdout = process.stdout,
-  stdin?: Stdin,
+  interrupt: AbortSignal = signal,
 ): Promise<number> {
   const { file, from, force, json } = settings;
+  if (!('http' in from)) await refuseOverwriting(from.file, file);
   const destination = await openDestination(file, force, stdout);
   const output = destination.isStdout ? { ...streams, out: streams.error } : streams;
   const job = { settings, destination, output };
   try {
-    const result = await ('http' in from ? dumpCluster(job, from) : dumpOffline(job, from, stdin));
+    const result = await new Promise<DumpSummary | Failure>((resolve, reject) => {
+      // The process exits soon after an interrupt, which ends the abandoned work.
+      const stop = () =>
+        reject(new SmaltiError('ABORTED', 'the dump was interrupted: run the command again'));
+      if (interrupt.aborted) return stop();
+      const work = 'http' in from ? dumpCluster(job, from) : dumpOffline(job, from);
+      void work.then(resolve, reject).finally(onAbort([interrupt], stop));
+    });
     if ('code' in result) return printFailure(result, json, output);
     await destination.deliver(() => {});
     output.out(json ? `${JSON.stringify({ file, ...result }, null, 2)}\n` : showSummary(file, result));
@@ -77,10 +85,10 @@ async function dumpCluster(job: DumpJob, nodes: BackupSettings): Promise<DumpSum
   }
 }
 
-async function dumpOffline(job: DumpJob, from: BackupSource, stdin?: Stdin): Promise<DumpSummary> {
+async function dumpOffline(job: DumpJob, from: BackupSource): Promise<DumpSummary> {
   const archive = await ArchiveSource.open(from, (message) => job.output.error(`warning: ${message}\n`));
   if (archive === null) {
-    const backup = await BackupFile.openInput(from.file, stdin);
+    const backup = await BackupFile.openInput(from.file);
     return await dumpBackup(job, backup, null).finally(() => backup.close());
   }
   return await archive.read(({ download: checkpoint, point }) =>

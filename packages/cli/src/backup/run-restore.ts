@@ -170,18 +170,15 @@ async function restoreDump(
     // Until here, a signal can simply end the process, because the only files are unlinked ones.
     const interrupt = watchInterrupts?.();
     const node = await job.createNode();
-    const checkpoint = await storeRows(node, old, reader.sortedRows(), () => {
+    const checkInterrupt = (): void => {
       if (interrupt?.aborted)
         throw new SmaltiError('ABORTED', 'the restore was interrupted: run the command again');
-    });
-    return await writeLog(job, {
-      node,
-      old,
-      point: null,
-      store: node.store,
-      checkpoint,
-      leadMs: header.leadMs,
-    });
+    };
+    const checkpoint = await storeRows(node, old, reader.sortedRows(), checkInterrupt);
+    const target = { node, old, point: null, store: node.store, checkpoint, leadMs: header.leadMs };
+    const restored = await writeLog(job, target);
+    checkInterrupt();
+    return restored;
   } finally {
     await reader.close();
   }
@@ -291,12 +288,12 @@ function fencingTokenWarning(groupTime: number): string {
 
 function printResult(
   settings: RestoreSettings & Pick<CreatedNode, 'fromArchive'>,
-  { node, old, point, tasks }: RestoreResult,
+  { node, old, point, tasks, leadMs }: RestoreResult,
   output: Output,
 ): void {
   const { file, data, id, network, json } = settings;
   const { cluster, group, member } = node.founder;
-  const { index, time } = point ?? { index: old.anchor.index, time: old.time };
+  const { index, time } = point ?? { index: old.anchor.index, time: old.time - (leadMs ?? 0) };
   const facts = { file, data, network, cluster, group, index, time, ...member, ...(tasks && { tasks }) };
   if (json) output.out(`${JSON.stringify(facts, null, 2)}\n`);
   else {

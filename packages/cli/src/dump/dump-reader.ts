@@ -124,7 +124,12 @@ export class DumpReader {
     for (;;) {
       const { value: bytes } = await this.#lines.next();
       if (bytes === undefined) return null;
-      if (!isUtf8(bytes)) throw this.#error('the line is not valid UTF-8: save the dump in that encoding');
+      if (!isUtf8(bytes))
+        throw this.#error(
+          this.#hasHeader
+            ? 'the line is not valid UTF-8: save the dump in that encoding'
+            : 'it has binary data of another format, or a damaged beginning',
+        );
       // Trimming also removes a byte order mark.
       const text = bytes.toString().trim();
       if (text !== '') return this.#check(() => parseLine(text));

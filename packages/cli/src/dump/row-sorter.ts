@@ -60,7 +60,8 @@ export class RowSorter {
     const readers: RunReader[] = [];
     const all = this.#runs.map(([from, to]) => new RunReader(this.#file as BackupFile, from, to));
     all.push(new RunReader({ read: async (offset) => last.subarray(offset) }, 0, last.length));
-    for (const reader of all) if (await reader.readKey()) insertDescending(readers, reader);
+    // A finished reader must become garbage, because it holds the bytes of its last row.
+    for (const reader of all.splice(0)) if (await reader.readKey()) insertDescending(readers, reader);
     for (let reader = readers.pop(); reader !== undefined; reader = readers.pop()) {
       yield { key: reader.key, sequence: reader.sequence, value: await reader.readValue() };
       if (await reader.readKey()) insertDescending(readers, reader);

@@ -11,7 +11,7 @@ import {
 } from '@smalti/core';
 import { type CheckpointRoot, StateSection, walkTree } from '@smalti/core/checkpoint';
 import { SessionTableReader } from '@smalti/core/client-session';
-import { recordingMachine, type StoredRow } from '@smalti/machine/offline';
+import { HIDDEN_PREFIX, recordingMachine, type StoredRow } from '@smalti/machine/offline';
 import { nodeHasher, nodePlatform } from '@smalti/platform-node';
 import { OfflineReplay } from '@smalti/raft/internal';
 import { asBuffer, RowSorter } from './row-sorter.ts';
@@ -36,7 +36,7 @@ export interface ReplayedState {
   readonly version: number;
   /** The rows come in the order of their keys, and can be read once. */
   readonly rows: AsyncIterable<StoredRow>;
-  /** The first command in the form of `defineMachine` whose writes the rows lack, or null if they lack none. */
+  /** The first command in the form of `defineMachine` that needs its handler, or null. After one, only a replay of the hidden maps is complete. */
   readonly unappliedCommand: string | null;
 }
 
@@ -62,7 +62,10 @@ export async function replayWrites<T>(
     },
   );
   try {
-    const position = await replay(state, machine, () => sorter.spillIfFull());
+    const position = await replay(state, machine, async () => {
+      await sorter.spillIfFull();
+      return unappliedCommand === null || prefix === HIDDEN_PREFIX;
+    });
     const cleared = [...clears.values()];
     // A command clears its ranges before it writes its keys.
     const isCleared = (key: string, writtenAt: number): boolean =>
@@ -89,14 +92,15 @@ export async function replayHandlers(state: StoredState, machine: AnyStateMachin
   return { ...position, rows: rows(), unappliedCommand: null };
 }
 
-async function replay(state: StoredState, machine: AnyStateMachine, afterBatch?: () => Promise<void>) {
+/** @param afterBatch returns false to end the replay. */
+async function replay(state: StoredState, machine: AnyStateMachine, afterBatch?: () => Promise<boolean>) {
   const sessions = new SessionTableReader();
   for await (const items of sectionItems(state, StateSection.sessions)) sessions.add(items);
   const platform = nodePlatform({ logger: silentLogger });
   const replica = new OfflineReplay({ ...state, machine, sessions: sessions.finish(), platform });
   for await (const batch of state.entries()) {
     await replica.apply(batch);
-    await afterBatch?.();
+    if ((await afterBatch?.()) === false) break;
   }
   return replica.position;
 }

@@ -1,10 +1,11 @@
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { defineMachine, defineService } from '@smalti/machine';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { runDump } from '../../src/backup/run-dump.ts';
 import { runRestore } from '../../src/backup/run-restore.ts';
 import { BackupFile } from '../../src/backup-file/backup-file.ts';
 import { writeDump } from '../../src/dump/dump-format.ts';
@@ -54,6 +55,7 @@ describe('the reader of dumps', () => {
 
   it.each([
     [/it is empty/, ''],
+    [/binary data/, Uint8Array.of(0x52, 0xfa)],
     [/gzip/, gzipSync(SAMPLE)],
     [/UTF-16/, Buffer.from(`\ufeff${SAMPLE}`, 'utf16le')],
     [/an array/, `[${LINES.join(',')}]`],
@@ -125,6 +127,27 @@ describe('smalti restore of a dump', () => {
     expect(await restore(SAMPLE)).toMatch(
       /cannot read the restored tasks \(EIO\).*--hold-tasks.*created n1/s,
     );
+  });
+
+  it('never advises against the hold if the tasks cannot be read', async () => {
+    vi.spyOn(RowSorter.prototype, 'close').mockRejectedValueOnce(new Error('EIO'));
+    const machine = () => defineService(declaration)();
+    await expect(restore(SAMPLE, { machine, holdTasks: true })).rejects.toThrow('EIO');
+  });
+
+  it('keeps the source of smalti dump, which leaves no file after an interrupt', async () => {
+    const from = { file: join(folder, 'a.part') };
+    writeFileSync(from.file, '');
+    const dump = (name: string) =>
+      runDump(
+        { file: join(folder, name), from, force: true, json: true },
+        { out() {}, error() {} },
+        undefined,
+        AbortSignal.abort(),
+      );
+    for (const name of ['a', 'a.part']) await expect(dump(name)).rejects.toThrow(/overwrite the source/);
+    await expect(dump('b')).rejects.toThrow(/interrupted/);
+    expect(readdirSync(folder)).toEqual(['a.part']);
   });
 
   it('leaves nothing behind after a late mistake or an interrupt', async () => {

@@ -13,7 +13,7 @@ const MAX_DATE_MS = 8.64e15;
 
 export interface TaskSummary {
   readonly isHeld: boolean;
-  /** The time of the first task that is not due yet. */
+  /** The wall-clock time of the first task that is not due yet. */
   readonly nextAt: number | null;
   /** The tasks that a leader would run at once, by their command or action, with the first few keys. */
   readonly due: { name: string; count: number; keys: string[] }[];
@@ -92,7 +92,7 @@ export async function summarizeTasks(
   let [isHeld, nextAt] = [false, Number.POSITIVE_INFINITY];
   const add = (name: string, key: string, at: number, now: number): void => {
     if (at > now) {
-      nextAt = Math.min(nextAt, at);
+      nextAt = Math.min(nextAt, wallNow + at - now);
       return;
     }
     const named = due.get(name) ?? { name, count: 0, keys: [] };
