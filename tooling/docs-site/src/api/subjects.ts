@@ -10,7 +10,7 @@ export const API_INDEX = `${API_FOLDER}/README.md`;
  * a public signature uses them.
  */
 const UNLISTED =
-  /\/internal$|^smalti\/types$|^create-|^@smalti\/(cli|collections|keyspace|node|server|wire)(\/|$)/;
+  /\/(internal|offline)$|^smalti\/types$|^create-|^@smalti\/(cli|collections|keyspace|node|server|wire)(\/|$)/;
 
 /** These exports of unlisted entry points do get entries, because the documentation tells programs to use them. */
 export const SELECTED_EXPORTS: Readonly<Record<string, readonly string[]>> = {
