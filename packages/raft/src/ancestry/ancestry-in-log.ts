@@ -1,7 +1,12 @@
 import { type ClusterId, type Entry, EntryKind, fromHex, type Hasher, payloadOf, toHex } from '@smalti/core';
 import type { Ancestry, Epoch } from '@smalti/core/internal';
 import { EPOCH_ID_BYTES, type LogRecord, leadChangeOf, recordOf } from '../engine/log/records.ts';
-import { decodeTimeJump, ELECTION_TICK_BYTES, MIN_CLOCK_STEP_MS } from '../engine/time/time-jumps.ts';
+import {
+  decodeElectionStep,
+  decodeTimeJump,
+  ELECTION_TICK_BYTES,
+  MIN_CLOCK_STEP_MS,
+} from '../engine/time/time-jumps.ts';
 
 /** A replica remembers at most this many epochs, and this many changes after a checkpoint marker. Beyond that, it forgets the oldest. */
 export const MAX_EPOCHS = 4_096;
@@ -68,8 +73,8 @@ export class AncestryInLog {
     if (beginsTerm && !isElectionTick && record?.type !== 'term')
       this.#change(index, (state) => ({ ...state, epochs: [] }));
     if (record !== null) this.#foldRecord(entry, record);
-    // The jump of an election's tick is only an upper bound. The term record that follows has the step.
-    else if (isElectionTick) this.#foldStep(entry, 0, '');
+    // The term record that follows has the exact step, but the tick may be committed without it.
+    else if (isElectionTick) this.#foldStep(entry, decodeElectionStep(payloadOf(entry)), '');
     else if (kind === EntryKind.tick) this.#foldStep(entry, decodeTimeJump(payloadOf(entry)), null);
     else if (kind === EntryKind.marker) this.#changes = [];
     else if (kind === EntryKind.outcome) {

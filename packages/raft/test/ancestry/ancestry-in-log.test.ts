@@ -134,6 +134,14 @@ describe('an epoch', () => {
     expect(decodeCalendarLead(tick.payload)).toBeNull();
   });
 
+  it.each([
+    ['ab', 4_096],
+    ['aa', 0],
+  ])("keeps the jump of an election's tick only if the clock has stepped (%s)", (byte, jumpMs) => {
+    const tick = draftOf(EntryKind.tick, '0010'.padEnd(16, '0') + byte.repeat(7));
+    expect(new Log().add(SWITCH).elect(tick).elect().state.epochs[1]).toMatchObject({ jumpMs });
+  });
+
   it.each([draftOf(EntryKind.empty), draftOf(EntryKind.tick, '05'.padEnd(16, '0'))])(
     'ends with all others under an older leader',
     (first) => {

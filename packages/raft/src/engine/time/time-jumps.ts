@@ -20,6 +20,8 @@ const SLACK_MS = 4;
 export const JUMP_BYTES = 8;
 /** A tick that begins a term has random bytes after its jump. With one more byte, released nodes would read a lead. */
 export const ELECTION_TICK_BYTES = 15;
+/** This bit of the first random byte is set if the clock has stepped. */
+const HAS_STEP_BIT = 1;
 /** A sudden change of the clock by this much is a step, which is logged for every state machine. Anything less counts as drift. */
 export const MIN_CLOCK_STEP_MS = 1_000;
 
@@ -83,8 +85,16 @@ export function tickForTimeJump(core: Core, stamp: number, stepMs: number): Entr
   const random = beginsTerm ? core.options.identity.randomBytes(ELECTION_TICK_BYTES - JUMP_BYTES) : undefined;
   const payload = new Uint8Array(random === undefined ? JUMP_BYTES : ELECTION_TICK_BYTES);
   writeSafeInteger(new DataView(payload.buffer), 0, Math.max(stepMs, Math.ceil(stamp + SLACK_MS - ceiling)));
-  payload.set(random ?? [], JUMP_BYTES);
+  if (random !== undefined) {
+    payload.set(random, JUMP_BYTES);
+    payload[JUMP_BYTES] = ((random[0] as number) & ~HAS_STEP_BIT) | (stepMs > 0 ? HAS_STEP_BIT : 0);
+  }
   return { kind: EntryKind.tick, payload };
+}
+
+/** Returns an upper bound on the clock's step at an election's tick. It is 0 if the tick's jump covers only idle time. */
+export function decodeElectionStep(payload: Uint8Array): number {
+  return (payload[JUMP_BYTES] as number) & HAS_STEP_BIT ? decodeTimeJump(payload) : 0;
 }
 
 /** Returns the jump that a tick's payload records, in milliseconds; 0 for an ordinary tick. */
