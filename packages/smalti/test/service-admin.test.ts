@@ -80,6 +80,8 @@ describe('smalti rows', () => {
     const first = await smalti('rows', 'cards', '--prefix', 'n/', '--limit', '150');
     expect(first.out.match(/^n\/(\d+) +\1$/gm)).toHaveLength(150);
     expect(first.error).toContain('--after n/249');
+    const { next } = JSON.parse((await smalti('rows', 'cards', '--limit', '1', '--json')).out);
+    expect(next).toBe('n/100');
     const rest = JSON.parse(
       (await smalti('rows', 'cards', '--prefix', 'n/', '--after', 'n/249', '--json')).out,
     );
@@ -124,6 +126,7 @@ describe('smalti command and smalti query', () => {
   it('are audited without their input', async () => {
     await smalti('command', 'store', '"SECRET"');
     expect((await smalti('command', 'refuse', '"SECRET"')).error).toContain('SECRET');
+    await smalti('command', 'store "SECRET"');
     const { out } = await smalti('audit');
     expect(out).toMatch(/command store +done.*\n.*command refuse +REJECTED +127/);
     expect(out).not.toContain('SECRET');
@@ -136,7 +139,10 @@ describe('smalti command and smalti query', () => {
     onTestFinished(() => void stopping.close());
     await new Promise<void>((resolve) => stopping.listen(0, '127.0.0.1', resolve));
     const first = ['--http', `127.0.0.1:${(stopping.address() as AddressInfo).port}`];
-    expect(await smalti('command', 'store', '"twice"', ...first)).toMatchObject({ code: 1 });
+    expect(await smalti('command', 'store', '"twice"', ...first)).toMatchObject({
+      code: 1,
+      error: expect.stringContaining('may have been applied'),
+    });
     expect(await smalti('query', 'stored', ...first)).toMatchObject({
       code: 0,
       out: expect.not.stringContaining('twice'),

@@ -13,7 +13,14 @@ import { sendToAny } from './send-to-any.ts';
 
 /** A listing ends with the page that takes its JSON beyond this length, because all of it is held in memory. */
 const MAX_LISTING_CHARACTERS = 32 * 1024 * 1024;
-const OPERATOR_READ = { method: 'GET', body: null, isForOperator: true } as const;
+/** Tags and escapes can make a value 20 times as large as it is stored. */
+const MAX_TAGGED_BYTES = 128 * 1024 * 1024;
+const OPERATOR_READ = {
+  method: 'GET',
+  body: null,
+  isForOperator: true,
+  maxAnswerBytes: MAX_TAGGED_BYTES,
+} as const;
 
 /** Reads the rows of a service or calls one of its handlers, and prints the outcome. Returns the exit code. */
 export function runServiceCommand(
@@ -58,14 +65,18 @@ async function listRows(command: RowsCommand, settings: AdminSettings, output: O
     characters += JSON.stringify(page.rows).length;
     after = page.next;
   } while (after !== null && rows.length < command.limit && characters < MAX_LISTING_CHARACTERS);
-  if (settings.json) output.out(jsonText({ ...page, rows }));
+  // The flag `--after` takes a plain key.
+  const last = rows.at(-1)?.key ?? '';
+  if (settings.json) output.out(jsonText({ ...page, rows, next: after === null ? null : last }));
   else {
     const cells = rows.map(({ key, value }) => [key, JSON.stringify(value)]);
     const isSelection = prefix !== null || command.after !== null;
     output.out(formatTable(isSelection ? 'such rows' : 'rows', ['KEY', 'VALUE'], cells));
   }
-  const last = rows.at(-1)?.key ?? '';
-  const advice = printable(last) === last ? `continue with --after ${showCommand([last])}` : 'raise --limit';
+  const advice =
+    printable(last) === last
+      ? `continue with --after ${showCommand([last])}`
+      : 'pass the next key of --json to --after';
   if (after !== null) output.error(`There are more rows: ${advice}. smalti dump writes all of them.\n`);
   return ExitCode.done;
 }
@@ -92,9 +103,16 @@ async function callHandler(
     isForOperator: true,
     isChange: isCommand,
     isAdditive: isCommand,
+    maxAnswerBytes: MAX_TAGGED_BYTES,
     checkWith: 'rows',
   });
-  if (!answer.ok) return printFailure(answer.failure, settings.json, output);
+  if (!answer.ok) {
+    const code = printFailure(answer.failure, settings.json, output);
+    const { outcome, code: errorCode } = answer.failure;
+    if (isCommand && outcome !== 'not-applied' && errorCode !== 'NOT_FOUND' && errorCode !== 'NO_ANSWER')
+      output.error('The command may have been applied: check with smalti rows before you repeat it.\n');
+    return code;
+  }
   const { result, index } = answer.body;
   if (settings.json) output.out(jsonText(answer.body));
   else if (isCommand && isDeepStrictEqual(result, { $undefined: true }))

@@ -21,6 +21,7 @@ export interface AdminRequest {
   readonly checkWith?: string;
   /** True if sending the request twice has twice the effect. */
   readonly isAdditive?: boolean;
+  readonly maxAnswerBytes?: number;
 }
 
 /** The JSON body of a node's response. */
@@ -62,7 +63,15 @@ export interface Credentials {
 /** Sends one request to one node, without retries. Never throws. */
 export function sendRequest(
   address: string,
-  { method, path, body, isChange = method !== 'GET', isForOperator = false, checkWith }: AdminRequest,
+  {
+    method,
+    path,
+    body,
+    isChange = method !== 'GET',
+    isForOperator = false,
+    checkWith,
+    maxAnswerBytes = MAX_ANSWER_BYTES,
+  }: AdminRequest,
   credentials: Credentials,
   timeoutMs: number,
   cancel?: AbortSignal,
@@ -90,13 +99,13 @@ export function sendRequest(
       let bytes = 0;
       response.on('data', (chunk: Buffer) => {
         bytes += chunk.length;
-        if (bytes > MAX_ANSWER_BYTES) response.destroy(new Error('the response is too large'));
+        if (bytes > maxAnswerBytes) response.destroy(new Error('the response is too large'));
         else chunks.push(chunk);
       });
       response.on('error', fail);
       response.on('end', () => {
         const text = Buffer.concat(chunks).toString();
-        resolve(parseResponse(address, response.statusCode ?? 0, text, isChange));
+        resolve(parseResponse(address, response.statusCode ?? 0, text, isChange, checkWith));
       });
     });
     onceConnected(call, () => (connected = true));
@@ -152,7 +161,13 @@ export function authHeader(
 }
 
 /** Interprets a response that should be JSON, even if the server is not a Smalti node. */
-export function parseResponse(address: string, status: number, text: string, isChange: boolean): NodeAnswer {
+export function parseResponse(
+  address: string,
+  status: number,
+  text: string,
+  isChange: boolean,
+  checkWith?: string,
+): NodeAnswer {
   let body: Readonly<Record<string, unknown>> | null;
   try {
     body = JSON.parse(text) as typeof body;
@@ -164,6 +179,7 @@ export function parseResponse(address: string, status: number, text: string, isC
       address,
       `unexpected response with status ${status}; use the node's --http address`,
       isChange,
+      checkWith,
     );
   }
   if (status === 200) return { ok: true, body };

@@ -56,19 +56,19 @@ export function showDuration(ms: number): string {
   return minutes < 100 ? `${minutes} min` : `${Math.floor(minutes / 60)} h ${minutes % 60} min`;
 }
 
+/** A longer cell shifts only its own row, so that one huge key does not pad all others. */
+const MAX_PADDED_WIDTH = 200;
+
 /** Formats a table with aligned columns, separated by two spaces. */
 export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const lines = [head, ...rows];
-  // The last column is not padded, because it can hold very long values.
   const widths = head.map((_, column) =>
-    column === head.length - 1
-      ? 0
-      : lines.reduce((width, line) => Math.max(width, (line[column] ?? '').length), 0),
+    lines.reduce((width, line) => Math.max(width, (line[column] ?? '').length), 0),
   );
   return lines
     .map((line) =>
       widths
-        .map((width, column) => (line[column] ?? '').padEnd(width))
+        .map((width, column) => (line[column] ?? '').padEnd(Math.min(width, MAX_PADDED_WIDTH)))
         .join('  ')
         .trimEnd(),
     )

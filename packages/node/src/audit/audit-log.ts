@@ -125,7 +125,14 @@ export class AuditLog {
 /** Returns the readable entries of the audit files in a node's directory, without modifying anything. */
 export async function readAudit(directory: string): Promise<readonly AuditEntry[]> {
   const files = [NODE_FILES.audit, NODE_FILES.callAudit].map((file) => readEntries(join(directory, file)));
-  return (await Promise.all(files)).flat().sort((a, b) => a.time - b.time);
+  const [orders = [], calls = []] = await Promise.all(files);
+  // Each file keeps its order, because the clock may have been set back.
+  const merged: AuditEntry[] = [];
+  for (const order of orders) {
+    while (calls[0] !== undefined && calls[0].time < order.time) merged.push(...calls.splice(0, 1));
+    merged.push(order);
+  }
+  return [...merged, ...calls];
 }
 
 function fileOf({ order }: AuditEntry): string {

@@ -6,8 +6,9 @@ import type { NodeService } from './node-service.ts';
 /** Returns the hold on a service's tasks in this node's state, or null if there is none. Never throws. */
 export function readTaskHold({ machine, group }: NodeService): TaskHold | null {
   if (group === null) return null;
+  let since: number | null = null;
   try {
-    const since = serviceOf(machine)?.stats().heldSince ?? null;
+    since = serviceOf(machine)?.stats().heldSince ?? null;
     if (since === null) return null;
     // Holds came with archive layout 2. A group that has switched to it has no blockers, but also refuses older members.
     const warnings = ancestryOf(group)
@@ -19,7 +20,7 @@ export function readTaskHold({ machine, group }: NodeService): TaskHold | null {
       );
     return { since, warnings };
   } catch {
-    // A node whose state cannot be read must still report its status, which names that trouble.
-    return null;
+    // A node whose state or ancestry cannot be read must still report its status.
+    return since === null ? null : { since, warnings: [] };
   }
 }

@@ -66,6 +66,17 @@ describe('the audit log of a node', () => {
     expect(JSON.parse(readFileSync(join(directory, NODE_FILES.audit), 'utf8'))).toEqual(kept);
   });
 
+  it('keeps its order after the clock was set back', async () => {
+    let time = 9;
+    const audit = await AuditLog.open(directory, 'n1', {
+      ...deps,
+      clock: { ...deps.clock, wallNow: () => time-- },
+    });
+    const entries = [audit.record(removal), audit.record(removal)];
+    await audit.close();
+    expect(await readAudit(directory)).toEqual(entries);
+  });
+
   it('reads the valid records of a file that was edited', async () => {
     const audit = await AuditLog.open(directory, 'n1', deps);
     audit.record(removal);

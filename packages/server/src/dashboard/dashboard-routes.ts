@@ -10,7 +10,7 @@ import {
 } from '@smalti/node/internal';
 import type { DemoFault } from '@smalti/node/view';
 import { type Context, Hono } from 'hono';
-import { checkToken } from '../http-requests/admin-token.ts';
+import { checkToken, hasToken } from '../http-requests/admin-token.ts';
 import { guardListings, sameOriginOnly } from '../http-requests/cross-origin.ts';
 import { awaitGroup, checkWeakRead } from '../http-requests/group-handles.ts';
 import { HttpError, notReady } from '../http-requests/http-error.ts';
@@ -49,12 +49,19 @@ export function dashboardRoutes(service: NodeService, access: Access, token: str
     return context.body(null, 204);
   });
 
+  // On a service, `/sessions` serves only the pages in `--allowed-origins`.
+  app.post('/page/session', async (context) => {
+    checkToken(context, token);
+    return context.json({ session: await (await awaitGroup(service)).openSession() }, 201);
+  });
+
   if (usesKeyspace(service)) addKeyRoutes(app, service, access, token);
 
   app.get('/page/service', guardListings(access, token), async (context) => {
     const hooks = requireService(service);
     const time = (await awaitGroup(service)).time ?? Date.now();
-    const facts = { ...hooks.stats(MAX_FAILED_TASKS), ...hooks.describe(), taskHold: readTaskHold(service) };
+    const outline = hasToken(context, token) ? hooks.describe() : {};
+    const facts = { ...hooks.stats(MAX_FAILED_TASKS), ...outline, taskHold: readTaskHold(service) };
     return sendJson(context, JSON.stringify({ time, online: service.online, ...facts }));
   });
 

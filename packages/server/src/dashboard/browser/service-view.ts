@@ -67,7 +67,11 @@ const failedTable = new LiveTable<Row<'failedTasks'>>(byId('service-failed'), [
 export async function loadService(): Promise<void> {
   const service = await fetchJson<
     ServiceStats &
-      ServiceOutline & { readonly taskHold: TaskHold | null; readonly time: number; readonly online: boolean }
+      Partial<ServiceOutline> & {
+        readonly taskHold: TaskHold | null;
+        readonly time: number;
+        readonly online: boolean;
+      }
   >('page/service');
   const { time, online, calls, maps, scheduled, failedTasks, liveQueries } = service;
   showHold(service.taskHold);
@@ -107,7 +111,7 @@ byId('call-form').addEventListener('submit', (event) => {
   });
 });
 
-function showCallForm({ commands, queries }: ServiceOutline): void {
+function showCallForm({ commands = [], queries = [] }: Partial<ServiceOutline>): void {
   const isLocked = knownToken() === null;
   byId('call-form').hidden = isLocked;
   byId('call-locked').hidden = !isLocked;
@@ -131,9 +135,11 @@ async function sendCall(path: string, body: string): Promise<void> {
   resultBlock.className = '';
   submitButton.disabled = true;
   try {
+    const headers = isCommand ? await openSession() : {};
     const { result, index } = await fetchJson<{ result: unknown; index: number }>(`admin/${path}`, {
       method: 'POST',
       body,
+      headers,
       timeoutMs: CHANGE_TIMEOUT_MS,
     });
     const hasNoResult = isCommand && JSON.stringify(result) === '{"$undefined":true}';
@@ -148,5 +154,18 @@ async function sendCall(path: string, body: string): Promise<void> {
     );
   } finally {
     submitButton.disabled = false;
+  }
+}
+
+/** Returns the headers with which a command is applied once. A browser resends a request by itself if its connection closes early. */
+async function openSession(): Promise<Record<string, string>> {
+  try {
+    const { session } = await fetchJson<{ session: string }>('page/session', {
+      method: 'POST',
+      timeoutMs: CHANGE_TIMEOUT_MS,
+    });
+    return { 'smalti-session': session, 'smalti-number': '1' };
+  } catch (error) {
+    throw new Error((error as Error).message, { cause: { outcome: 'not-applied' } });
   }
 }

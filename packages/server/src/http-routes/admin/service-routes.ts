@@ -69,7 +69,7 @@ async function passReadBarrier(context: Context<HttpEnv>, service: NodeService):
   await handleOf(context, await awaitGroup(service)).query(READ_BARRIER, 'strong', options);
 }
 
-function callRoute(kind: 'command' | 'query', plural: string, answer: string): AdminRoute {
+function callRoute(kind: 'command' | 'query', plural: 'commands' | 'queries', answer: string): AdminRoute {
   return {
     method: 'POST',
     path: `/admin/${plural}/{name}`,
@@ -78,10 +78,12 @@ function callRoute(kind: 'command' | 'query', plural: string, answer: string): A
       const hooks = requireService(service);
       const name = context.req.param('name') ?? '';
       const options = { timeoutMs: parseTimeout(context) };
+      // With misplaced quotes on the command line, the name contains the input.
+      const isDeclared = hooks.describe()[plural].includes(name);
       // The address is gone once the caller has disconnected.
       const order = {
         order: 'calls',
-        detail: `${kind} ${encodeTextKey(name)}`,
+        detail: `${kind} ${isDeclared ? encodeTextKey(name) : '(undeclared)'}`,
         by: describeCaller(context),
       } as const;
       const input = parseInput(await readBody(context, maxBodyBytes), fromTagged);
