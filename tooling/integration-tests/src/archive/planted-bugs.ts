@@ -26,7 +26,7 @@ export const BUGS: readonly Bug[] = [
     },
     'stale-listing': {
       what: 'Retention decides on the listing from before the upload',
-      seed: 17,
+      seed: 27,
       file: UPLOADER,
       find: 'await this.#sweep(recorded, checkpoint, upload);',
       replace: `before.listing.generations = [...before.listing.generations.filter((each) => each !== generation), highest];
@@ -126,11 +126,6 @@ export const BUGS: readonly Bug[] = [
     },
   }),
   ...bugsFor(runRestoreSeed, /another history|a history mixes|restores to a state that no cluster had/, {
-    'times-not-compared': {
-      what: 'Two histories count as one although group time falls from one to the other',
-      seed: 4,
-      marks: { 'times-conflict': 'false', 'differing-segments': '[]' },
-    },
     'foreign-names-ignored': {
       what: 'A leader forgets the histories that its predecessors have recognized as foreign',
       seed: 46,
@@ -215,6 +210,11 @@ export const BUGS: readonly Bug[] = [
       marks: { 'is-correction': 'false', 'time-is-certain': 'true' },
       symptom: /and not the correction that jumped over it/,
     },
+    'times-not-compared': {
+      what: 'Two histories count as one although group time falls from one to the other',
+      marks: { 'times-conflict': 'false', 'differing-segments': '[]' },
+      symptom: /if the first entries of two segments differ/,
+    },
     'fork-inside-segments': {
       what: 'Two logs count as one history if the ends of their segments fit together',
       marks: { 'first-entries': '[]', 'differing-segments': '[]' },
@@ -269,7 +269,7 @@ export const BUGS: readonly Bug[] = [
     },
     'checkpoint-off-path': {
       what: 'A restore joins a checkpoint with a path that does not follow it',
-      seed: 10,
+      seed: 12,
       marks: { 'path-checkpoints': 'checkpoints' },
     },
     'time-selects-segment': {
