@@ -94,7 +94,7 @@ async function runQuery(
 }
 
 /** Ignores the content type, because `curl --data` declares a form. */
-export function parseInput(body: Uint8Array, revive = (json: unknown) => json): Uint8Array {
+export function parseInput(body: Uint8Array, revive = checkFinite): Uint8Array {
   let text: string | undefined;
   try {
     text = UTF8.decode(body);
@@ -104,6 +104,18 @@ export function parseInput(body: Uint8Array, revive = (json: unknown) => json): 
     if (text !== undefined && !(error instanceof SyntaxError)) throw badRequest(`invalid body: ${message}`);
     throw badRequest(`invalid body (${message}): send JSON in UTF-8, with strings in double quotes`);
   }
+}
+
+/** Returns parsed JSON, unless one of its literals has overflowed to infinity. */
+function checkFinite(json: unknown): unknown {
+  for (const pending = [json]; pending.length > 0; ) {
+    const value = pending.pop();
+    if (typeof value === 'number' && !Number.isFinite(value))
+      throw new RangeError(`a number is out of range, and would become ${value}: write it as a string`);
+    if (typeof value === 'object' && value !== null)
+      for (const each of Object.values(value)) pending.push(each);
+  }
+  return json;
 }
 
 /** Gives the failure of a handler its status and its reason. Any other error is returned as it is. */
