@@ -67,7 +67,7 @@ export async function inspectTasks(
     const rule = `needs a service that logs its writes, but this state of version ${version} comes from before that switch, and has no tasks: run the command again without this flag`;
     throw new UsageError('--hold-tasks', undefined, rule);
   }
-  return { summary: summary && { ...summary, isHeld: true }, hold: holdCommand(time) };
+  return { summary: summary && { ...summary, isHeld: true }, hold: holdCommand(Math.max(time, Date.now())) };
 }
 
 export function showTasks({ isHeld, nextAt, due }: TaskSummary): string {

@@ -166,6 +166,11 @@ async function restoreDump(
     const header = await reader.readHeader();
     const old = rootOfDump(header);
     await job.check(old);
+    // A cluster whose clocks were never set has such a time too, so the dump is not refused.
+    if (new Date(header.time).getUTCFullYear() === 1970)
+      job.warn(
+        `"time" in the dump's header is ${header.time}, which is in 1970, because it counts milliseconds. If it is in seconds, multiply it by 1000, empty the data directory, and restore again`,
+      );
     await reader.readRows();
     // Until here, a signal can simply end the process, because the only files are unlinked ones.
     const interrupt = watchInterrupts?.();

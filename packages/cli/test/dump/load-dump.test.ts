@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { defineMachine, defineService } from '@smalti/machine';
+import { holdCommand } from '@smalti/machine/offline';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { runDump } from '../../src/backup/run-dump.ts';
 import { runRestore } from '../../src/backup/run-restore.ts';
@@ -120,6 +121,18 @@ describe('smalti restore of a dump', () => {
     expect(await restore(SAMPLE)).toMatch(
       /index 912.*tasks are due.*purge: 1 \("nightly"\).*empty the data directory.*--hold-tasks/s,
     );
+  });
+
+  it('dates the hold from the restore', async () => {
+    const now = Date.UTC(2030, 0, 1);
+    vi.spyOn(Date, 'now').mockReturnValue(now);
+    await restore(SAMPLE, { data: folder, holdTasks: true });
+    const log = readFileSync(join(folder, 'wal-0000000001.log'));
+    expect(log.includes(Buffer.from(holdCommand(now)))).toBe(true);
+  });
+
+  it('warns of a time in seconds', async () => {
+    expect(await restore(SAMPLE.replace('1700000000000', '1700000000'))).toMatch(/in seconds.*created n1/s);
   });
 
   it('only warns if the tasks cannot be read', async () => {
