@@ -215,13 +215,13 @@ describe('the controls', () => {
     expect(planner.send('@fire', task)).toBe(true);
   });
 
-  it('run a future or failed task now, but not a claimed one', async () => {
+  it('run a future or failed task now', async () => {
     const planner = new Planner();
     const { runNow, cancel } = planner.scheduled;
     planner.round(define().command('plan', 'a'));
     const task = planner.tasks[0] as ScheduledTask;
     expect([await runNow('a'), planner.send('@claim', task, 1000)]).toEqual([true, true]);
-    await expect(runNow('a')).rejects.toMatchObject({ code: 'REJECTED', cause: { reason: 'running' } });
+    expect(planner.tasks).toMatchObject([{ hasOpenAttempt: true, nextAt: START + 1000 }]);
     planner.send('@done', { ...task, attempts: 1 }, { reason: 'r', message: 'm' }, null);
     expect([await runNow('a'), planner.send('@fire', task), await runNow('a'), await cancel('a')]).toEqual([
       true,

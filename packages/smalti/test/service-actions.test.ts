@@ -52,6 +52,13 @@ describe('the calls of an action', () => {
     ]);
   });
 
+  it('give their name and their reason to the error of the task', async () => {
+    const { errors } = await attempt(({ commands }) => commands.refuse());
+    expect(errors).toEqual([
+      ['the action mail threw the rejection NO from the command refuse', expect.anything()],
+    ]);
+  });
+
   it.each(['timed out', 'ended'])('fail once the attempt has %s', async (end) => {
     const contexts: Context[] = [];
     const { notes } = await attempt(
@@ -153,6 +160,18 @@ describe('a leader with a running action', { timeout: 60_000 }, () => {
     expect(Math.floor((setup.cluster.now - since) / 1000)).toBe(seconds);
   });
 
+  it('refuses to run it again, but the next leader restarts even its last attempt', async () => {
+    await using setup = await start();
+    const { cluster, other, signals } = setup;
+    await expect(other.scheduled.runNow('a')).rejects.toMatchObject({ cause: { reason: 'running' } });
+    await Promise.all([other.group.members.transfer(undefined, { timeoutMs: 2000 }), cluster.advance(2000)]);
+    expect(await other.scheduled.list()).toMatchObject([{ state: 'pending', hasOpenAttempt: true }]);
+    await other.scheduled.runNow('a');
+    await cluster.advance(100);
+    expect(signals).toMatchObject([{ aborted: true }, { aborted: false }]);
+    setup.finish();
+  });
+
   it('keeps starting actions while it waits for a replacement in order to leave', async () => {
     await using setup = await start();
     void setup.leader.group.members.leave().catch(() => {});
@@ -168,18 +187,21 @@ describe('a leader with a running action', { timeout: 60_000 }, () => {
       close();
       await commands.note('sent');
     });
-    const warnings: string[] = [];
+    const warnings: unknown[] = [];
     const member = await openSmalti({
       machine,
       actionDrainTimeoutMs: 0,
-      logger: { warn: (text: string) => void warnings.push(text) },
+      logger: { warn: (...line: unknown[]) => void warnings.push(line) },
     });
     await expect(member.close({ timeoutMs: -1 })).rejects.toMatchObject({ code: 'BAD_OPTION' });
     await new Promise((resolve) => {
       close = () => resolve(member.close());
       void member.commands.start('a');
     });
-    expect(warnings).toContainEqual(expect.stringContaining('the wait for running actions has timed out'));
+    expect(warnings).toContainEqual([
+      expect.stringContaining('the wait for running actions has timed out'),
+      expect.objectContaining({ tasks: '"a"' }),
+    ]);
   });
 
   it('still serves the calls of its member while it closes', async () => {

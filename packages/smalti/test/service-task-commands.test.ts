@@ -70,12 +70,15 @@ function send(path: string, secret = adminToken, headers = {}) {
 
 it('lists tasks in pages, without control characters', async () => {
   const { text } = await smalti('tasks', '--state', 'failed');
-  expect(text).toMatch(/%\\u001b\[2J +mail +failed +\S+Z +1 +exception: .*down\\u009b/);
+  expect(text).toMatch(/%\\u001b\[2J +mail +failed +\S+Z +1 +- +exception: .*down\\u009b/);
   expect(text).not.toContain('later');
   expect((await smalti('tasks')).text).toMatch(/later +mail +pending/);
   const { next } = JSON.parse((await smalti('tasks', '--limit', '2', '--json')).text);
   expect(await (await send(`/tasks?after=${next}`, password)).json()).toMatchObject({
-    tasks: [{ key: 'later' }, { key: KEYS[2], encodedKey: '%ef%bb%bf%00%ed%a0%80' }],
+    tasks: [
+      { key: 'later', nextAt: expect.any(Number), mayBeRunning: false },
+      { key: KEYS[2], encodedKey: '%ef%bb%bf%00%ed%a0%80' },
+    ],
     next: null,
   });
   expect((await smalti('schedules')).text).toContain('smalti tasks');

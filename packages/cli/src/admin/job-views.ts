@@ -20,6 +20,7 @@ import type { ChangeCommand, ListCommand } from '../settings/job-command.ts';
 import {
   NONE,
   printable,
+  printableKey,
   printableLines,
   showBytes,
   showDuration,
@@ -315,17 +316,19 @@ function formatOutcome({ outcome, count, isAtLeast }: RunSummary): string {
 }
 
 function showTasks({ tasks, taskHold }: TaskListing, selected: string | null): string {
-  const rows = tasks.map(({ key, name, state, dueAt, attempts, error }) => [
-    key,
+  const rows = tasks.map(({ key, name, state, dueAt, nextAt, mayBeRunning, attempts, error }) => [
+    printableKey(key),
     name,
-    state,
+    mayBeRunning ? `${state}, may be running` : state,
     timeCell(dueAt),
     String(attempts),
+    nextAt == null ? NONE : timeCell(nextAt),
     error ?? NONE,
   ]);
   const subject = selected === null ? 'tasks' : `${selected} tasks`;
   return (
-    formatTable(subject, ['KEY', 'NAME', 'STATE', 'DUE', 'ATTEMPTS', 'ERROR'], rows) + showTaskHold(taskHold)
+    formatTable(subject, ['KEY', 'NAME', 'STATE', 'DUE', 'ATTEMPTS', 'NEXT ATTEMPT', 'ERROR'], rows) +
+    showTaskHold(taskHold)
   );
 }
 

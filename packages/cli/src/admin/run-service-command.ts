@@ -5,7 +5,7 @@ import type { RowListing, ServiceOutline } from '@smalti/node/view';
 import { printFailure } from '../requests/print-failure.ts';
 import type { AdminSettings } from '../settings/admin-settings.ts';
 import type { CallCommand, RowsCommand, ServiceCommand } from '../settings/service-command.ts';
-import { jsonText, NONE, printable } from '../terminal/format.ts';
+import { jsonText, NONE, printable, printableKey } from '../terminal/format.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
 import { formatTable } from './job-views.ts';
 import { encodeQuery, MAX_ROWS_PER_REQUEST } from './run-job-command.ts';
@@ -69,7 +69,7 @@ async function listRows(command: RowsCommand, settings: AdminSettings, output: O
   const last = rows.at(-1)?.key ?? '';
   if (settings.json) output.out(jsonText({ ...page, rows, next: after === null ? null : last }));
   else {
-    const cells = rows.map(({ key, value }) => [key, JSON.stringify(value)]);
+    const cells = rows.map(({ key, value }) => [printableKey(key), JSON.stringify(value)]);
     const isSelection = prefix !== null || command.after !== null;
     output.out(formatTable(isSelection ? 'such rows' : 'rows', ['KEY', 'VALUE'], cells));
   }

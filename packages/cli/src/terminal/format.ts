@@ -7,8 +7,8 @@ export function cell(value: unknown): string {
   return String(value).replaceAll(/[^ -~]/g, '?');
 }
 
-/** Control characters, format characters such as those that reorder text, and line separators. */
-const UNPRINTABLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
+/** Control characters, format characters such as those that reorder text, lone surrogates, and line separators. */
+const UNPRINTABLE = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu;
 
 /** Returns a user's text on one line, with JSON's escapes for the characters that could control a terminal. */
 export function printable(text: string): string {
@@ -17,6 +17,11 @@ export function printable(text: string): string {
     const units = character.split('').map((unit) => unit.charCodeAt(0).toString(16).padStart(4, '0'));
     return units.map((hex) => `\\u${hex}`).join('');
   });
+}
+
+/** Like {@link printable}, but keeps keys apart: it also escapes backslashes, and a last space, which a table's padding would hide. */
+export function printableKey(key: string): string {
+  return printable(key.replaceAll('\\', '\\\\')).replace(/ $/, '\\u0020');
 }
 
 /** Applies {@link printable} to each line, and ends the last line with a newline. */

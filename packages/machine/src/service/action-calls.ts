@@ -3,6 +3,7 @@ import type { ActionHandle, Leadership } from '@smalti/core/internal';
 import { type CallKind, outcomeOf, tryEncode } from '../call-input.ts';
 import type { HandlerTable } from '../handler-table.ts';
 import { serviceCall } from './codecs.ts';
+import { failedCalls } from './failures.ts';
 import type { ServiceActionContext } from './types.ts';
 
 /** Records whether the action has asked for the result. `await` calls the `then` of a subclass. */
@@ -88,6 +89,11 @@ export class ActionCalls {
     }
     this.#handle ??= this.#leadership.openHandle();
     const call = serviceCall(name, input, 0, '');
-    return (await (kind === 'command' ? this.#handle.execute(call) : this.#handle.query(call))).result;
+    try {
+      return (await (kind === 'command' ? this.#handle.execute(call) : this.#handle.query(call))).result;
+    } catch (error) {
+      if (error instanceof Error) failedCalls.set(error, `the ${kind} ${name}`);
+      throw error;
+    }
   }
 }

@@ -45,6 +45,9 @@ const RESERVED_REASONS = Object.values<string>(ServiceReason).filter(
   (each) => each !== ServiceReason.invalidInput,
 );
 
+/** Names the call, such as `the command pay`, from which an action has received an error. The error itself stays as a member gets it. */
+export const failedCalls = new WeakMap<Error, string>();
+
 /** Converts any thrown value, and never throws. It may run the user's getters, so it belongs within the time limit. */
 export function toFailure(subject: string, thrown: unknown): Failure {
   const cut = (text: unknown): string => String(text).slice(0, MAX_TEXT_LENGTH);
@@ -73,7 +76,13 @@ function describeThrown(thrown: unknown, seen: Set<unknown>): string {
   seen.add(thrown);
   let text = UNREADABLE;
   try {
-    text = describeValue(thrown);
+    const call = failedCalls.get(thrown as Error);
+    const source = call === undefined ? '' : ` from ${call}`;
+    if (thrown instanceof SmaltiError && thrown.cause instanceof RejectCommand) {
+      const { reason } = thrown.cause;
+      return `the rejection ${reason}${source}${thrown.message === reason ? '' : `: ${thrown.message}`}`;
+    }
+    text = (call === undefined ? '' : `an error${source}: `) + describeValue(thrown);
     if (isData(thrown)) return text;
     const { errors, cause } = Object(thrown) as Partial<AggregateError>;
     const causes = [...(Array.isArray(errors) ? errors.slice(0, MAX_DESCRIBED_ERRORS) : []), cause].flatMap(

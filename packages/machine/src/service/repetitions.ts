@@ -189,6 +189,8 @@ export class Repetitions {
         id: '',
         name,
         dueAt,
+        nextAt: dueAt,
+        hasOpenAttempt: false,
         attempts: 0,
         error: null,
         input: inputCodec.decode(input),

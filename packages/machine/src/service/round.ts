@@ -23,8 +23,9 @@ import { type Failure, OwnRejection } from './failures.ts';
 import type { Source } from './flows.ts';
 import type { Batch, LimitedRuns } from './limited-runs.ts';
 import { CallFlag } from './raw-call.ts';
-import { Repetitions, type ServiceTable } from './repetitions.ts';
+import { Repetitions } from './repetitions.ts';
 import {
+  type ControlDeps,
   controlTasks,
   decodeTaskCall,
   labelUpdate,
@@ -58,8 +59,7 @@ const FIRING_CALLER = '@scheduler';
 /** A firing has the name of its command, under which its failure is reported. */
 type Call = ServiceCall & { readonly builtIn?: TaskCall };
 
-interface RoundDeps {
-  readonly table: ServiceTable;
+interface RoundDeps extends ControlDeps {
   readonly runs: LimitedRuns;
   /** The round writes to this copy of the state, and releases it. */
   readonly fork: AnyStore;
@@ -164,7 +164,7 @@ export class Round implements Batch<Uint8Array> {
       const result =
         builtIn[0] === '@plan'
           ? repetitions.plan(builtIn[1], context)
-          : controlTasks(tasks, repetitions, builtIn[2], builtIn[3], context);
+          : controlTasks(this.#deps, tasks, repetitions, builtIn[2], builtIn[3], context);
       const command = encodeWrites(builtIn[0], 0, encodeResult(result), scope.writes);
       scope.checkSize(command.length);
       return command;

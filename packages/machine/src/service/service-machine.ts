@@ -51,7 +51,7 @@ import { Repetitions, type ServiceTable } from './repetitions.ts';
 import { createCommandTurns, NOT_RUN, Round } from './round.ts';
 import { decodeTaskCall, scheduledTasks } from './task-calls.ts';
 import { TaskRunner } from './task-runner.ts';
-import { changesTasks, Tasks } from './tasks.ts';
+import { changesTasks, type TaskRef, Tasks } from './tasks.ts';
 import type { QueryContext } from './types.ts';
 import { applyWrites } from './write-set.ts';
 
@@ -161,8 +161,8 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     return this.#table.repetitions.size > 0;
   }
 
-  runningActions(): number {
-    return this.#taskRunner?.runningActions ?? 0;
+  runningActions(): readonly TaskRef[] {
+    return this.#taskRunner?.runningActions ?? [];
   }
 
   pauseMs(): number {
@@ -183,6 +183,7 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
       runs,
       fork: /* mark: round-fork */ this.createSnapshot(),
       freeBytes: this.#freeBytes,
+      runningActions: () => this.runningActions(),
     };
     return new Round(deps, calls, maxBytes).prepare();
   }

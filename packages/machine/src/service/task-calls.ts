@@ -20,7 +20,7 @@ const DEFERRAL_MS = 1000;
 /** The caller of `runNow` or `cancel` gets these reasons and messages. */
 const CONTROL_REFUSALS = {
   held: 'the tasks are on hold: release them first, with smalti release-tasks or scheduled.release()',
-  running: 'an attempt may still be running: wait for its result, or for its timeoutMs',
+  running: 'the leader is running an attempt: wait for its result, or for its timeoutMs',
   declared:
     'its repetition is still declared: cancel the listed key of one occurrence, hold the tasks, or remove the declaration first',
   'piled-up': 'too many occurrences of its repetition are pending: run or cancel those first',
@@ -105,8 +105,15 @@ export function updateTask(tasks: Tasks, call: TaskCall, time: number): boolean 
   }
 }
 
+export interface ControlDeps {
+  readonly table: ServiceTable;
+  /** Returns the tasks whose actions this leader has in flight. */
+  runningActions(): readonly TaskRef[];
+}
+
 /** Implements `@control`. It returns false for the verb of a later release. */
 export function controlTasks(
+  { table, runningActions }: ControlDeps,
   tasks: Tasks,
   repetitions: Repetitions,
   verb: ControlVerb,
@@ -129,8 +136,11 @@ export function controlTasks(
       if (task === undefined) return repetitions.control(verb, key, context);
       if (task.nextAt === null) return updateTask(tasks, ['@retry', key], now) && 'done';
       if (task.nextAt <= now) return 'done';
-      if (tasks.openClaims(task) > 0) return 'running';
-      tasks.set({ ...task, dueAt: Math.min(task.dueAt, now), nextAt: now });
+      if (tasks.openClaims(task) > 0 && runningActions().some(({ id }) => id === task.id)) return 'running';
+      // A lost last attempt is refunded, because the task would otherwise fail without running.
+      const maxAttempts = table.actions.get(task.name)?.maxAttempts ?? Number.POSITIVE_INFINITY;
+      const attempts = Math.min(task.attempts, maxAttempts - 1);
+      tasks.set({ ...task, attempts, dueAt: Math.min(task.dueAt, now), nextAt: now });
       return 'done';
     }
     default:

@@ -61,8 +61,8 @@ export class TaskRunner {
   /** The group times before which rejected plans are not sent again. */
   readonly #planRetries = new Map<string, number>();
   #wasHeld = false;
-  /** The names of the actions in flight, by the ids of their tasks. */
-  readonly #running = new Map<string, string>();
+  /** The tasks of the actions in flight, by their ids. */
+  readonly #running = new Map<string, TaskRef>();
   /** The id of the suspect action that is in flight. */
   #suspectId: string | null = null;
   #isFiring = false;
@@ -87,8 +87,8 @@ export class TaskRunner {
     this.#pollSoon();
   }
 
-  get runningActions(): number {
-    return this.#running.size;
+  get runningActions(): readonly TaskRef[] {
+    return this.#leadership.signal.aborted ? [] : [...this.#running.values()];
   }
 
   /** May be called while the state is changing. */
@@ -226,7 +226,7 @@ export class TaskRunner {
 
   /** Returns how many more tasks of this action may start. */
   #freeRuns(name: string): number {
-    return MAX_RUNS_PER_ACTION - [...this.#running.values()].filter((each) => each === name).length;
+    return MAX_RUNS_PER_ACTION - [...this.#running.values()].filter((each) => each.name === name).length;
   }
 
   #startAction(task: TaskRef): void {
@@ -234,7 +234,7 @@ export class TaskRunner {
       this.#running.delete(task.id);
       if (this.#suspectId === task.id) this.#suspectId = null;
     };
-    this.#running.set(task.id, task.name);
+    this.#running.set(task.id, task);
     this.#track(() => this.#attempt(task, this.#table.actions.get(task.name) as Action).finally(end));
   }
 

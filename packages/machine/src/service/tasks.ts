@@ -19,7 +19,7 @@ export const REPEAT_MAP = '@repeat';
 export const DEFAULT_LISTED_TASKS = 100;
 const TIME_DIGITS = 14;
 
-export interface Task extends Omit<ScheduledTask, 'input' | 'state'> {
+export interface Task extends Omit<ScheduledTask, 'input' | 'state' | 'hasOpenAttempt'> {
   readonly input: Uint8Array;
   /** The group time of the next attempt, or null if the task has failed. */
   readonly nextAt: number | null;
@@ -141,8 +141,14 @@ export class Tasks {
     const [map, prefix] = state === 'failed' ? [this.#index, 'f'] : [this.#rows, ''];
     const from = after === undefined ? prefix : `${prefix}${after}\0`;
     return Array.from(map.scan({ prefix, from, limit }), ([key]) => {
-      const { nextAt, input, ...task } = this.get(key.slice(prefix.length)) as Task;
-      return { ...task, input: inputCodec.decode(input), state: nextAt === null ? 'failed' : 'pending' };
+      const task = this.get(key.slice(prefix.length)) as Task;
+      const isPending = task.nextAt !== null;
+      return {
+        ...task,
+        input: inputCodec.decode(task.input),
+        state: isPending ? 'pending' : 'failed',
+        hasOpenAttempt: isPending && this.openClaims(task) > 0,
+      };
     });
   }
 }

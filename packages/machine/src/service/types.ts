@@ -140,6 +140,10 @@ export interface ScheduledTask {
   readonly state: 'pending' | 'failed';
   /** The group time before which the task does not run. */
   readonly dueAt: number;
+  /** The group time of the next attempt, or null for a failed task. A node of release 0.6.0 omits it. */
+  readonly nextAt?: number | null;
+  /** True if an attempt has started and has no result: it is running, or was lost with its leader. A node of release 0.6.0 omits it. */
+  readonly hasOpenAttempt?: boolean;
   /** The number of attempts so far. `retry` resets it to 0. */
   readonly attempts: number;
   /** The reason and the message of the last failure. */
@@ -184,7 +188,7 @@ export interface TaskControls extends ScheduledTasks {
   cancel(key: string): Promise<boolean>;
   /**
    * Makes a pending or failed task due now, and resolves with true if it exists. The task does not run again at its original time.
-   * @throws SmaltiError `REJECTED` during a hold, and while an attempt may be running.
+   * @throws SmaltiError `REJECTED` during a hold, and while the current leader runs an attempt.
    */
   runNow(key: string): Promise<boolean>;
   /** Keeps all tasks from starting until {@link release}, across restarts and leader changes. Running actions finish, and `schedule` works. */

@@ -197,6 +197,10 @@ export interface TaskListing extends Listing {
     readonly state: 'pending' | 'failed';
     /** The group time for which the task was scheduled. */
     readonly dueAt: number;
+    /** The group time of the next attempt, or null for a failed task. Release 0.6.0 lacks this field and the next. */
+    readonly nextAt?: number | null | undefined;
+    /** True while an attempt has no result, and its lease lasts. It is running, or was lost with its leader. */
+    readonly mayBeRunning?: boolean | undefined;
     readonly attempts: number;
     readonly error: string | null;
   }[];

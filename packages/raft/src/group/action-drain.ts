@@ -5,6 +5,7 @@ import type { GroupComponents } from './components.ts';
 const POLL_INTERVAL_MS = 10;
 /** A request for a handover counts as withdrawn once this many of its repetitions have not arrived. */
 const MAX_MISSED_REQUESTS = 3;
+const MAX_LOGGED_KEYS = 5;
 
 /** Lets the running actions of a service finish before this node gives up leading. It aborts none: only the end of the leadership does. */
 export class ActionDrain {
@@ -62,13 +63,14 @@ export class ActionDrain {
 
   #mustWait(deadline: number): boolean {
     const { consensus, health, platform } = this.#group;
-    const count = consensus.leads && !health.isEnded ? (this.#service.runningActions?.() ?? 0) : 0;
-    if (count === 0) return false;
+    const running = consensus.leads && !health.isEnded ? (this.#service.runningActions?.() ?? []) : [];
+    if (running.length === 0) return false;
     if (platform.clock.now() < deadline) return true;
     if (this.#warnedTerm !== consensus.term) {
       const text =
-        'the wait for running actions has timed out, so they are aborted when this node stops leading: raise actionDrainTimeoutMs (--action-drain-timeout), and the timeout of the request';
-      platform.logger.warn(text, { count });
+        'the wait for running actions has timed out, so they are aborted when this node stops leading: raise actionDrainTimeoutMs (--action-drain-timeout), and the timeout of the request. smalti run-task KEY restarts an aborted action';
+      const keys = running.slice(0, MAX_LOGGED_KEYS).map(({ key }) => JSON.stringify(key));
+      platform.logger.warn(text, { count: running.length, tasks: keys.join(', ') });
     }
     this.#warnedTerm = consensus.term;
     return false;

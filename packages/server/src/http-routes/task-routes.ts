@@ -17,17 +17,21 @@ export function taskRoutes(service: NodeService, access: Access, token: string |
       after: parseTextKey(context, 'after'),
       limit: limit + 1,
     });
-    const tasks = found.slice(0, limit).map(({ key, name, state, dueAt, attempts, error }) => ({
-      key,
-      encodedKey: encodeTextKey(key),
-      name,
-      state,
-      dueAt,
-      attempts,
-      error,
-    }));
-    const next = found.length > limit ? (tasks.at(-1)?.encodedKey ?? null) : null;
     const time = service.group?.time ?? Date.now();
+    const tasks = found
+      .slice(0, limit)
+      .map(({ key, name, state, dueAt, nextAt, hasOpenAttempt, attempts, error }) => ({
+        key,
+        encodedKey: encodeTextKey(key),
+        name,
+        state,
+        dueAt,
+        nextAt,
+        mayBeRunning: hasOpenAttempt && time < (nextAt ?? 0),
+        attempts,
+        error,
+      }));
+    const next = found.length > limit ? (tasks.at(-1)?.encodedKey ?? null) : null;
     const taskHold = readTaskHold(service);
     context.header('cache-control', 'no-store');
     return context.json({

@@ -197,6 +197,8 @@ export interface ServiceStats {
 type TaskFacts = ServiceStats['failedTasks'][number] & {
   readonly state: 'pending' | 'failed';
   readonly dueAt: number;
+  readonly nextAt?: number | null;
+  readonly hasOpenAttempt?: boolean;
 };
 
 /** The node that holds a replica sets it up and observes it through these hooks. */
@@ -269,8 +271,8 @@ export interface TaskHooks {
   lead(leadership: Leadership): void;
   /** Leader only: returns the group time at which the next task is due, infinity if there is none, or 0 while one is in flight. */
   nextTaskAt(): number;
-  /** Leader only: counts the attempts of actions from their claims to their recorded results. A service of release 0.6.0 lacks it. */
-  runningActions?(): number;
+  /** Leader only: lists the tasks of actions from their claims to their recorded results. A service of release 0.6.0 lacks it. */
+  runningActions?(): readonly { readonly key: string }[];
   /** Returns true if the service declares repeating tasks, which need calendar time. */
   hasRepetitions?(): boolean;
   /** Lists and controls tasks through a handle of the group, as the service's definition does. */

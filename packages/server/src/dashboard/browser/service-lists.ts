@@ -102,10 +102,12 @@ export function showHold(hold: TaskHold | null = null): void {
 function showTasks({ tasks, time, taskHold }: TaskListing): void {
   showHold(taskHold);
   taskItems = new Map(
-    tasks.map(({ encodedKey, name, state, dueAt, attempts, error }) => {
+    tasks.map(({ encodedKey, name, state, dueAt, nextAt, mayBeRunning, attempts, error }) => {
       const key = shownName({ encodedName: encodedKey });
       const item = taskItems.get(encodedKey) ?? createTaskItem(key);
       const facts = [name, state, `due ${relativeTime(dueAt, time)}`, pluralize(attempts, 'attempt')];
+      if (mayBeRunning) facts.push('may be running');
+      if (nextAt != null && nextAt !== dueAt) facts.push(`next attempt ${relativeTime(nextAt, time)}`);
       setText(item.querySelector('.quiet') as Element, facts.join(' · '));
       setText(item.querySelector('.problem') as Element, error ?? '');
       const actions = knownToken() === null ? [] : keyActions(key, encodedKey, taskHold != null);
@@ -129,7 +131,7 @@ function createTaskItem(key: string): HTMLElement {
 function keyActions(key: string, encodedKey: string, isHeld: boolean): Action[] {
   const run = taskAction('Run now', `run?key=${encodedKey}`, {
     title: `Run ${key} now?`,
-    text: 'The task runs now instead of at its due time.',
+    text: 'The task runs now instead of at its due time. An attempt that an earlier leader began is repeated.',
     confirmLabel: 'Run now',
   });
   const cancel = taskAction('Cancel', `cancel?key=${encodedKey}`, {
