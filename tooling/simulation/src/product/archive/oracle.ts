@@ -12,9 +12,10 @@ import { isSameEntry, type TrueLog, type TruePoint } from './true-log.ts';
 export const { signal: NEVER_ABORTED } = new AbortController();
 const SEGMENT_KEY_PATTERN = /^v2\/\w+\/segments\/(\d+)-(\d+)-/;
 const MANIFEST_KEY_PATTERN = /^v2\/.*\/manifests\/(\d+)-/;
-/** An audit asks each history for this many times, and restores a third as many indexes. */
-const SAMPLE_COUNT = 18;
-/** Two entries whose dates are this far apart, or in reverse order, get most of the samples. */
+const PACK_KEY_PATTERN = /^(.*)\/(?:packs|indexes)\/\w+$/;
+/** An audit asks each history for this many times, and restores a quarter as many indexes. */
+const SAMPLE_COUNT = 24;
+/** Two entries whose dates are this far apart, or in reverse order, get samples of their own. */
 const MIN_SAMPLED_STEP_MS = 4_000;
 
 /** A segment or a manifest of layout 2. A manifest has no `first`. */
@@ -127,6 +128,12 @@ export class ArchiveOracle {
     const fail = (text: string) => world.fail('backups-restore', `the ${log.name} deletes ${text}: ${key}`);
     const object = this.#objects.get(key);
     if (/^v1\/|\/segments-1\//.test(key) && visibleTips.get(log) != null) fail('a backup of the old layout');
+    const generation = PACK_KEY_PATTERN.exec(key)?.[1];
+    if (generation !== undefined) {
+      world.count('deleted pack or index');
+      if ([...world.archive.objects.keys()].some((each) => each.startsWith(`${generation}/manifests/`)))
+        fail('chunks of a generation that has a checkpoint');
+    }
     if (object === undefined) return;
     world.count(object.first === undefined ? 'deleted checkpoint' : 'deleted segment');
     if (!log.contains(object.last)) fail('a state that it never had');
@@ -152,7 +159,9 @@ export class ArchiveOracle {
 
   async #auditHistory(history: ArchivedHistory): Promise<AuditedHistory> {
     const sizes = await history.wholeCheckpoints(NEVER_ABORTED);
-    const whole = history.checkpoints.filter((each) => sizes.has(each));
+    const whole = history.checkpoints;
+    const damaged = whole.find((each) => !sizes.has(each));
+    if (damaged !== undefined) throw new Error(`the checkpoint at ${damaged.index} has lost chunks`);
     const logs = await this.#findLogs(history);
     const { points } = logs[0] as TrueLog;
     const ranges = history.ranges(whole);
@@ -161,7 +170,7 @@ export class ArchiveOracle {
     const ends = ranges.flatMap(({ from, to }) => [from, to]);
     for (const point of [...ends, ...whole.map((each) => history.pointOf(each))]) checkDate(points, point);
     if (offered.length === 0) return audited;
-    const samples = Array.from({ length: SAMPLE_COUNT / 3 }, () => this.#random.pick(offered).entry);
+    const samples = Array.from({ length: SAMPLE_COUNT / 4 }, () => this.#random.pick(offered).entry);
     for (const { index } of [...ends, ...samples]) await checkRestore(audited, index);
     await this.#checkTimes(audited, offered);
     return audited;
@@ -188,8 +197,10 @@ export class ArchiveOracle {
     const points = audited.points.slice(2);
     const stepOf = ({ calendarTime, previous }: TruePoint) => calendarTime - (previous?.calendarTime ?? 0);
     const steps = points.filter((each) => stepOf(each) < 0 || stepOf(each) > MIN_SAMPLED_STEP_MS);
+    const elections = points.filter(({ entry, previous }) => entry.term !== previous?.entry.term);
+    const pools = [offered, points, steps, elections].filter((each) => each.length > 0);
     for (let i = 0; i < SAMPLE_COUNT; i++) {
-      const point = random.pick(random.pick([offered, points, steps.length > 0 ? steps : offered]));
+      const point = random.pick(random.pick(pools));
       const between = point.calendarTime - random.next() * stepOf(point);
       const time = Math.floor(random.pick([point.calendarTime, point.trueTime, between, between]));
       const answer = await checkTime(audited, logs, time);

@@ -17,6 +17,11 @@ export interface DatedPoint {
   readonly entry: Entry;
   readonly trueTime: number;
   readonly calendarTime: number;
+  /**
+   * Set if neither the entry's leader nor a majority has kept running since the previous entry: the longest period in between without a
+   * total outage. The clock resumes at the previous entry after each outage, so it cannot have run further than this.
+   */
+  readonly maxRunMs?: number | undefined;
 }
 
 /** An archived history, and the true log behind it. */
@@ -34,7 +39,7 @@ interface Pass {
   readonly index: number;
   /** The lowest index that is as right as `index`, because the entries between them have exactly that time. */
   readonly minIndex: number;
-  /** A group has no clock between two leaders, so a time from there is `either`. */
+  /** A time is `either` close to a step, or if the nodes that may have shown it stopped before they logged another entry. */
   readonly kind: 'shown' | 'jumped' | 'either';
   /** False for a pass before the first backup or after the last, and for one that a step back may have cut short. */
   readonly mustBeKnown: boolean;
@@ -142,8 +147,8 @@ function kindOfPass(point: DatedPoint, next: DatedPoint | undefined, time: numbe
   // The clock runs on into the millisecond of the entry that sets it back.
   const reachedMs = Math.max(stampMs, next.calendarTime - point.calendarTime);
   if (afterMs > reachedMs || (afterMs === reachedMs && time === next.calendarTime)) return null;
-  if (afterMs > trueMs + STEP_MARGIN_MS) return 'jumped';
-  if (next.entry.term !== point.entry.term) return 'either';
+  if (afterMs > (next.maxRunMs ?? trueMs) + STEP_MARGIN_MS) return 'jumped';
+  if (next.maxRunMs !== undefined) return 'either';
   const isSteady = reachedMs - trueMs < MAX_STEADY_GAIN_MS;
   return isSteady || afterMs < Math.min(trueMs, stampMs) - STEP_MARGIN_MS ? 'shown' : 'either';
 }

@@ -14,6 +14,7 @@ import {
   MAX_BACKUP_MS,
   pickPoint,
   restore,
+  verifyBackups,
   waitForNewLayout,
 } from './backups.ts';
 import { CopiedCluster, expectForkWarning } from './copied-directories.ts';
@@ -250,6 +251,7 @@ async function restoreOriginal(original: Cluster): Promise<void> {
   const { world } = original;
   // The last requests of the stopped nodes may still arrive.
   await world.sleep(MAX_BACKUP_MS);
+  await verifyBackups(world);
   const point = await pickPoint(world, await auditOriginal(original));
   const restored = new Cluster(world, 'r', []);
   const node = restored.addNode('rn1', ['rn1']);

@@ -33,6 +33,10 @@ export class TrueLog {
   readonly #created: Map<string, TruePoint>;
   readonly #committed: TruePoint[];
   readonly #openLogs = new Map<TestNode, GroupLog>();
+  /** The true time at which each running node has started. */
+  readonly #startedAt = new Map<TestNode, number>();
+  /** The periods of true time in which at least one node ran. */
+  readonly #runs: { readonly from: number; until: number }[];
   #clocks = { description: '', since: 0 };
 
   /** @param nodes the cluster's own list of its members. */
@@ -43,6 +47,8 @@ export class TrueLog {
     this.#nodes = nodes;
     this.#created = new Map(original === undefined ? [] : original.#created);
     this.#committed = [...(original?.points ?? [])];
+    const runs = original === undefined ? [] : original.#runs;
+    this.#runs = runs.map(({ from, until }) => ({ from, until: Math.min(until, world.wallNow) }));
   }
 
   /** The committed entries. The point of entry `i` is at `i - 1`. */
@@ -59,7 +65,9 @@ export class TrueLog {
   /** Follows the stores of a node that has not started yet. */
   follow(node: TestNode): void {
     const openStores = node.openStores.bind(node);
+    node.host.onCrash(() => this.#noteStop(node));
     node.openStores = (platform) => {
+      this.#noteStart(node);
       const stores = openStores(platform);
       const openGroup = stores.log.openGroup.bind(stores.log);
       stores.log.openGroup = (group, done) =>
@@ -69,6 +77,28 @@ export class TrueLog {
         });
       return stores;
     };
+  }
+
+  #noteStart(node: TestNode): void {
+    const from = this.#world.wallNow;
+    if (this.#startedAt.size === 0) this.#runs.push({ from, until: Number.POSITIVE_INFINITY });
+    this.#startedAt.set(node, from);
+  }
+
+  #noteStop(node: TestNode): void {
+    const run = this.#runs.at(-1);
+    if (this.#startedAt.delete(node) && this.#startedAt.size === 0 && run !== undefined)
+      run.until = this.#world.wallNow;
+  }
+
+  /** Returns {@link DatedPoint.maxRunMs} for an entry that `leader` creates now. */
+  #measureMaxRun(leader: TestNode, { trueTime }: TruePoint): number | undefined {
+    const { wallNow, plan } = this.#world;
+    const stopped = this.#nodes.filter((node) => (this.#startedAt.get(node) ?? Infinity) > trueTime);
+    if (!stopped.includes(leader) || 2 * stopped.length < (plan.shape.durable || 3)) return undefined;
+    return Math.max(
+      ...this.#runs.map(({ from, until }) => Math.min(until, wallNow) - Math.max(from, trueTime)),
+    );
   }
 
   #followLog(node: TestNode, log: GroupLog): void {
@@ -92,6 +122,7 @@ export class TrueLog {
       previous,
       trueTime: this.#world.wallNow,
       calendarTime: entry.stamp - leadMs,
+      maxRunMs: previous && this.#measureMaxRun(node, previous),
       wallTime: this.#readSettledClocks(node, entry),
     });
     if (entry.kind === EntryKind.empty && payloadOf(entry)[0] === SWITCH_RECORD_TYPE) this.onSwitchRecord?.();
