@@ -191,6 +191,19 @@ describe('the handover', () => {
     expect(await leader.select(leader.date - 1)).toEqual({ index: leader.commit - 1, jumps: [] });
   });
 
+  it('knows of an outage between the switch and the first new checkpoint', async () => {
+    const first = await upgrade();
+    await first.switchLayout();
+    const [time, jumps] = [first.date + HOUR / 2, [first.commit]];
+    const next = first.elect(first.host, HOUR);
+    await next.save();
+    expect(await next.select(time)).toEqual({ index: first.commit, jumps });
+    next.stepClock(-HOUR);
+    next.write(1, HOUR);
+    await next.flush();
+    expect(await next.select(time)).toEqual({ index: next.commit - 1, jumps });
+  });
+
   it("keeps a deposed leader's last upload before the end", async () => {
     const deposed = await upgrade();
     deposed.members = [{ id: 'n2', reason: 'old' }];

@@ -88,7 +88,7 @@ export function precedesEnd({ index, time }: LogPoint, { ends }: EpochHistory): 
 }
 
 /**
- * Returns the state at a calendar time, or null if the archive lacks that moment. The rules of layout 1 apply up to the first bridge.
+ * Returns the state at a calendar time, or null if the archive lacks that moment. The rules of layout 1 apply up to the first epoch.
  * @throws SmaltiError `BAD_OPTION` if the time is ambiguous; `ARCHIVE_FAILED`, `STORAGE_CORRUPT`.
  */
 export async function findStateAt(
@@ -102,7 +102,8 @@ export async function findStateAt(
   if (current === undefined || (old !== undefined && endOfParts([old]).index > current.line.tip.index))
     return (await old?.timeline(client, signal).momentAt(time)) ?? null;
   const past = old?.upTo((bridgesOn(old, current)[0] as Bridge).index);
-  const pastEnd = past?.checkpoints.length ? endOfParts([past]) : undefined;
+  const starts = current.line.epochs.map((each) => ({ index: each.first, time: each.time - each.leadMs }));
+  const pastEnd = past?.checkpoints.length ? [endOfParts([past]), ...starts].sort(byIndex)[0] : undefined;
   const parts = partsOf(history);
   const log = {
     firstIndex: pastEnd?.index ?? 0,
@@ -120,13 +121,14 @@ export async function findStateAt(
   );
 }
 
-/** Returns the crossings of a time before the timeline's last point, which is `end`. */
+/** Returns the crossings of a time before `end`, which is at most the timeline's last point. */
 async function findOldCrossings(
   timeline: ReturnType<InferredHistory['timeline']>,
   end: LogPoint,
   time: number,
 ): Promise<Crossings> {
-  const passes = (await timeline.passesOf(time)).filter(({ before }) => before.index < end.index);
+  const isOld = ({ index }: LogPoint): boolean => index < end.index;
+  const passes = (await timeline.passesOf(time)).filter(({ before }) => isOld(before));
   // The timeline cannot decide on a later time, because it would take its own end for the end of the archive.
   if (time >= end.time) {
     return {
@@ -141,14 +143,16 @@ async function findOldCrossings(
     const chosen = state === null ? passes.at(-1) : passes.find(({ before }) => before.index === state.index);
     return {
       showings: chosen ? [{ point: chosen.before, isExact: state !== null }] : [],
-      jumps: state?.skipped ?? [],
+      jumps: state?.skipped.filter(isOld) ?? [],
     };
   } catch (error) {
     const points =
       error instanceof SmaltiError ? (error.details.points as LogPoint[] | undefined) : undefined;
     if (points === undefined) throw error;
     return {
-      showings: points.map((point) => ({ point, isExact: false, damage: error as SmaltiError })),
+      showings: points
+        .filter(isOld)
+        .map((point) => ({ point, isExact: false, damage: error as SmaltiError })),
       jumps: [],
     };
   }
