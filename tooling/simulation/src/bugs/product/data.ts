@@ -107,6 +107,11 @@ export const DATA_BUGS: readonly Bug[] = [
       what: 'Retention deletes ancestors that another history contains too',
       marks: { 'object-is-exclusive': 'true' },
     },
+    'copy-deletes-shared-packs': {
+      what: 'A copy deletes the packs of a generation in which the original has a checkpoint',
+      marks: { 'generation-is-shared': 'listed?.checkpoints.length' },
+      symptom: /deletes chunks of a generation that has a checkpoint/,
+    },
     'idle-original-stays-hidden': {
       what: 'An idle leader archives no entry when it sees the epoch of a copy',
       seed: 2,

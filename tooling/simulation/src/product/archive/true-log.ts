@@ -8,7 +8,7 @@ import type { DatedPoint } from './restore-times.ts';
 
 /** The date of a command may differ this much from settled clocks. Every wrong clock of an archive seed is further off. */
 const MAX_DATE_ERROR_MS = 3_000;
-/** The first byte of the payload of a switch. Only faults use it, to aim a crash. */
+/** The first byte of the payload of a switch. */
 const SWITCH_RECORD_TYPE = 4;
 
 /** An entry that a leader has created. A cluster and its copy share the points from before the copy, and no others. */
@@ -16,6 +16,8 @@ export interface TruePoint extends DatedPoint {
   readonly previous: TruePoint | undefined;
   /** The time on the wall clocks of a majority, if the entry is a command and those clocks had settled. */
   readonly wallTime: number | null;
+  /** True from the record that switches to layout 2 on. */
+  readonly isSwitched: boolean;
   /** The agreed root, if the entry is the marker of a checkpoint. */
   root?: string;
 }
@@ -92,10 +94,12 @@ export class TrueLog {
   }
 
   /** Returns {@link DatedPoint.maxRunMs} for an entry that `leader` creates now. */
-  #measureMaxRun(leader: TestNode, { trueTime }: TruePoint): number | undefined {
+  #measureMaxRun(leader: TestNode, { trueTime, isSwitched }: TruePoint): number | undefined {
     const { wallNow, plan } = this.#world;
     const stopped = this.#nodes.filter((node) => (this.#startedAt.get(node) ?? Infinity) > trueTime);
     if (!stopped.includes(leader) || 2 * stopped.length < (plan.shape.durable || 3)) return undefined;
+    // Layout 1 records no outages, so its frozen rules allow for a clock that has run through one.
+    if (!isSwitched) return wallNow - trueTime;
     return Math.max(
       ...this.#runs.map(({ from, until }) => Math.min(until, wallNow) - Math.max(from, trueTime)),
     );
@@ -117,15 +121,17 @@ export class TrueLog {
     const previous = this.#pointIn(log, entry.index - 1);
     const leadMs =
       leadChangeOf(entry)?.leadMs ?? (previous ? previous.entry.stamp - previous.calendarTime : 0);
+    const isSwitch = entry.kind === EntryKind.empty && payloadOf(entry)[0] === SWITCH_RECORD_TYPE;
     this.#created.set(key, {
       entry,
       previous,
       trueTime: this.#world.wallNow,
       calendarTime: entry.stamp - leadMs,
       maxRunMs: previous && this.#measureMaxRun(node, previous),
+      isSwitched: isSwitch || previous?.isSwitched === true,
       wallTime: this.#readSettledClocks(node, entry),
     });
-    if (entry.kind === EntryKind.empty && payloadOf(entry)[0] === SWITCH_RECORD_TYPE) this.onSwitchRecord?.();
+    if (isSwitch) this.onSwitchRecord?.();
   }
 
   #pointIn(log: GroupLog, index: number): TruePoint | undefined {
