@@ -40,10 +40,11 @@ export function waitForBackup(world: World, cluster: string, index: number): Pro
   });
 }
 
-/** Verifies all checkpoints. No node may be running, because retention could delete one meanwhile. */
+/** Verifies all backups. No node may be running, because retention could delete one meanwhile. */
 export async function verifyBackups(world: World): Promise<void> {
   const client = world.archiveOracle.createClient();
   for (const backup of await listCheckpoints(client, NEVER_ABORTED)) {
+    if (!world.archiveOracle.isBackup(backup)) continue;
     await CheckpointDownload.open(client, backup, NEVER_ABORTED)
       .then((download) => download.verify())
       .catch((error) =>

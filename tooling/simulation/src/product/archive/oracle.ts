@@ -1,5 +1,11 @@
 /** Compares the archive with the true logs of the clusters that write to it. It knows the writer of each object, and reads no epoch. */
-import { ArchiveClient, ArchivedHistory, type LogPoint, type RestorableRange } from '@smalti/backup';
+import {
+  ArchiveClient,
+  type ArchivedCheckpoint,
+  ArchivedHistory,
+  type LogPoint,
+  type RestorableRange,
+} from '@smalti/backup';
 import type { ClusterId } from '@smalti/core';
 import { nodeHasher as hasher, inlineCompressor } from '@smalti/platform-node';
 import type { SimRandom } from '@smalti/simulator';
@@ -12,7 +18,7 @@ import { isSameEntry, type TrueLog, type TruePoint } from './true-log.ts';
 export const { signal: NEVER_ABORTED } = new AbortController();
 const SEGMENT_KEY_PATTERN = /^v2\/\w+\/segments\/(\d+)-(\d+)-/;
 const MANIFEST_KEY_PATTERN = /^v2\/.*\/manifests\/(\d+)-/;
-const PACK_KEY_PATTERN = /^(.*)\/(?:packs|indexes)\/\w+$/;
+const GENERATION_KEY_PATTERN = /^(.*\/)([^/]+)\/(packs|indexes|manifests)\//;
 /** An audit asks each history for this many times, and restores a quarter as many indexes. */
 const SAMPLE_COUNT = 24;
 /** Two entries whose dates are this far apart, or in reverse order, get samples of their own. */
@@ -44,6 +50,8 @@ export class ArchiveOracle {
   readonly #objects = new Map<string, TrueObject>();
   /** The points that must stay restorable for good. */
   readonly #keptPoints = new Set<TruePoint>();
+  /** The keys of the stored manifests that arrived while their generation was the highest. */
+  readonly #timelyManifests = new Set<string>();
   #cluster = '' as ClusterId;
   #firstIndex = Number.POSITIVE_INFINITY;
 
@@ -63,6 +71,7 @@ export class ArchiveOracle {
     const { sim, archive } = this.#world;
     const connection = new FaultyArchive(sim, archive, (key) => {
       if (archive.objects.has(key)) this.#noteStored(log, key);
+      else this.#timelyManifests.delete(key);
     });
     const [put, remove] = [connection.put.bind(connection), connection.delete.bind(connection)];
     this.#tips.set(log, this.#tips.get(log) ?? null);
@@ -86,6 +95,14 @@ export class ArchiveOracle {
     return tip != null && !other.contains(tip);
   }
 
+  /**
+   * Returns false if the manifest arrived after a higher generation had begun. Its writer then reports no backup, but repeats the upload in
+   * that generation.
+   */
+  isBackup({ generation, root }: ArchivedCheckpoint): boolean {
+    return this.#timelyManifestsOf(generation).some((key) => key.includes(root));
+  }
+
   /** Demands that every later audit still offers these states. */
   keep({ ranges, points }: AuditedHistory): void {
     for (const point of pointsIn(ranges, points)) this.#keptPoints.add(point);
@@ -100,6 +117,10 @@ export class ArchiveOracle {
         world.fail('backups-restore', error.message);
         return new Promise(() => {});
       });
+  }
+
+  #timelyManifestsOf(generation: string): string[] {
+    return [...this.#timelyManifests].filter((key) => key.includes(`/${generation}/`));
   }
 
   #notePut(log: TrueLog, key: string): void {
@@ -119,6 +140,14 @@ export class ArchiveOracle {
       if (index > (this.#tips.get(log)?.entry.index ?? 0)) this.#tips.set(log, object.last);
       if (object.first === undefined) this.#firstIndex = Math.min(this.#firstIndex, index);
     }
+    const [, folder = '', generation = '', kind] = GENERATION_KEY_PATTERN.exec(key) ?? [];
+    const isHigher = (other: string) =>
+      other.startsWith(folder) && (GENERATION_KEY_PATTERN.exec(other)?.[2] ?? '') > generation;
+    if (kind === 'manifests') {
+      if ([...this.#world.archive.objects.keys()].some(isHigher))
+        this.#world.count('late manifest in the archive');
+      else this.#timelyManifests.add(key);
+    }
     this.onStored?.(key);
   }
 
@@ -128,10 +157,10 @@ export class ArchiveOracle {
     const fail = (text: string) => world.fail('backups-restore', `the ${log.name} deletes ${text}: ${key}`);
     const object = this.#objects.get(key);
     if (/^v1\/|\/segments-1\//.test(key) && visibleTips.get(log) != null) fail('a backup of the old layout');
-    const generation = PACK_KEY_PATTERN.exec(key)?.[1];
-    if (generation !== undefined) {
+    const [, , generation, kind] = GENERATION_KEY_PATTERN.exec(key) ?? [];
+    if (generation !== undefined && kind !== 'manifests') {
       world.count('deleted pack or index');
-      if ([...world.archive.objects.keys()].some((each) => each.startsWith(`${generation}/manifests/`)))
+      if (this.#timelyManifestsOf(generation).length > 0)
         fail('chunks of a generation that has a checkpoint');
     }
     if (object === undefined) return;
@@ -159,8 +188,8 @@ export class ArchiveOracle {
 
   async #auditHistory(history: ArchivedHistory): Promise<AuditedHistory> {
     const sizes = await history.wholeCheckpoints(NEVER_ABORTED);
-    const whole = history.checkpoints;
-    const damaged = whole.find((each) => !sizes.has(each));
+    const whole = history.checkpoints.filter((each) => sizes.has(each));
+    const damaged = history.checkpoints.find((each) => !sizes.has(each) && this.isBackup(each));
     if (damaged !== undefined) throw new Error(`the checkpoint at ${damaged.index} has lost chunks`);
     const logs = await this.#findLogs(history);
     const { points } = logs[0] as TrueLog;
