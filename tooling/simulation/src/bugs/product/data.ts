@@ -109,6 +109,7 @@ export const DATA_BUGS: readonly Bug[] = [
     },
     'copy-deletes-shared-packs': {
       what: 'A copy deletes the packs of a generation in which the original has a checkpoint',
+      seed: 2,
       marks: { 'generation-is-shared': 'listed?.checkpoints.length' },
       symptom: /deletes chunks of a generation that has a checkpoint/,
     },
