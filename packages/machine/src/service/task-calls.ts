@@ -135,10 +135,10 @@ export function controlTasks(
       const task = tasks.get(key);
       if (task === undefined) return repetitions.control(verb, key, context);
       if (task.nextAt === null) return updateTask(tasks, ['@retry', key], now) && 'done';
-      if (task.nextAt <= now) return 'done';
       if (tasks.openClaims(task) > 0 && runningActions().some(({ id }) => id === task.id)) return 'running';
       // A lost last attempt is refunded, because the task would otherwise fail without running.
       const maxAttempts = table.actions.get(task.name)?.maxAttempts ?? Number.POSITIVE_INFINITY;
+      if (task.nextAt <= now && task.attempts < maxAttempts) return 'done';
       const attempts = Math.min(task.attempts, maxAttempts - 1);
       tasks.set({ ...task, attempts, dueAt: Math.min(task.dueAt, now), nextAt: now });
       return 'done';
