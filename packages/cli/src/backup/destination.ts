@@ -62,7 +62,9 @@ export async function openDestination(name: string, force: boolean, stdout: Stdo
 
 /** @throws UsageError if writing the destination would replace the file `source`. */
 export async function refuseOverwriting(source: string, name: string): Promise<void> {
-  const read = source === '-' || name === '-' ? null : await stat(source, { bigint: true }).catch(() => null);
+  if (name === '-') return;
+  const read =
+    source === '-' ? fstatSync(0, { bigint: true }) : await stat(source, { bigint: true }).catch(() => null);
   if (read === null || !read.isFile()) return;
   // This refuses a loop of links.
   await statOrNull(name);
