@@ -212,6 +212,11 @@ it('serves rows, calls and task controls only for the admin token', async () => 
       request,
     ).toEqual([403, 401, 401, 401]);
   }
+  for (const secret of [ticket, password, '']) {
+    const headers = { authorization: `Bearer ${secret}` };
+    expect([401, 403]).toContain((await send('POST /page/session', null, headers)).status);
+    expect(await send('GET /page/service', null, headers)).not.toHaveProperty('commands');
+  }
 });
 
 describe('the input of an HTTP call', () => {

@@ -33,7 +33,8 @@ it('every caller of a service gets the issues of a schema, and a message without
       });
       await expect(call(5_000)).rejects.toMatchObject({ details: { issues: issuesOf(207) } });
     }
-    for (const message of ['bad title\nissues: []', 'invalid input for the form\nissues: [null]'])
+    const malformed = ['[null]', '[', '3'].map((json) => `invalid input for the form\nissues: ${json}`);
+    for (const message of ['bad title\nissues: []', ...malformed])
       await expect(commands.refuse(message)).rejects.toMatchObject({ message });
   }
 });
