@@ -38,6 +38,8 @@ export class BadStrategy {
   accepted = 0;
   readonly contexts: BadContext[] = [];
   closed = 0;
+  /** If true, a session reports a failure at its second poll. Otherwise it stays pending. */
+  givesUp = true;
   /** The cluster id, known only after bootstrap. */
   cluster = '';
   readonly #misbehavior: Misbehavior;
@@ -75,6 +77,7 @@ export class BadStrategy {
     let begun = false;
     return {
       poll: (context) => {
+        if (begun && !this.givesUp) return 'pending';
         if (begun) return { failed: this.errors.at(-1) ?? (new Error('nothing came of it') as SmaltiError) };
         begun = true;
         let answer: SessionPoll | undefined;

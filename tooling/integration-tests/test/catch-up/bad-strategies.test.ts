@@ -258,6 +258,7 @@ describe('a bad strategy is refused, by name, and the next one serves the node',
     const at = await setUp(() => 'pending');
     const { bad, cluster, joiner } = at;
     const { sim } = cluster;
+    bad.givesUp = false;
     await cluster.boot(joiner);
     await sim.runUntil(() => cluster.syncStatus(joiner).session?.strategy === 'bad', 10_000);
     const [old] = bad.contexts;

@@ -38,7 +38,8 @@ describe('a paged member that does not gain by replay', () => {
     void cluster.member(id).group.when.online().then(onOnline);
     expect(await writeUntil(() => onOnline.mock.calls.length > 0)).toBe(true);
     expect(status()).toMatchObject({ log: { first: 1 }, sync: { totals: { sessions: 1, failed: 0 } } });
-    expect(await writeUntil(() => cluster.syncStatus(id).totals.done === 2, 100)).toBe(true);
+    // An online node may need three samples of its lag, ten seconds apart.
+    expect(await writeUntil(() => cluster.syncStatus(id).totals.done === 2, 140)).toBe(true);
     await expectLevel();
   });
 

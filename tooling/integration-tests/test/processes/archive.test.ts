@@ -141,7 +141,9 @@ describe('a cluster with an archive in a bucket', { ...needs('seaweedfs'), timeo
     await fill(leader, KEYS, VALUE);
     await backedUp();
     expect(puts).toBeGreaterThan(faults.length);
-    expect(await archiveOf(leader)).toMatchObject({ error: null, uploads: { failed: 0 } });
+    // The status also reports a segment's request that is still being retried.
+    await until('no request is being retried', async () => (await archiveOf(leader)).error === null);
+    expect((await archiveOf(leader)).uploads.failed).toBe(0);
     expect(await metricOf(leader, 'smalti_archive_age_seconds')).toBeLessThan(20);
   });
 

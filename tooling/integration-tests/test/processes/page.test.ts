@@ -98,7 +98,7 @@ async function editValues(dashboard: DashboardDriver, address: string): Promise<
   for (const [key, value, added] of values) {
     await page.getByRole('button', { name: new RegExp(`^${key}`) }).click();
     await dashboard.press(`Change ${key}`);
-    await page.locator('textarea').press('Control+End');
+    await page.getByRole('textbox', { name: 'Value' }).press('Control+End');
     await page.keyboard.type('\n!');
     await dashboard.submitDialog('Save');
     await page.getByRole('dialog').waitFor({ state: 'hidden' });

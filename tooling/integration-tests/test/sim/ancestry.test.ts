@@ -62,7 +62,8 @@ describe.each(MACHINES)('the epochs of a machine %s', (_, machine) => {
     expect(one[0]).toEqual({ ...other[0], host: 'h?st'.repeat(16) });
     expect(one[1]).toEqual({ ...other[1], first: (one[0]?.first ?? 0) + 1, id: expect.any(String) });
     expect(one[1]?.id).not.toBe(other[1]?.id);
-    expect(one.reduce((sum, { jumpMs }) => sum + jumpMs, 0)).toBeCloseTo(MINUTE_MS, -2);
+    // An election's tick holds the step too, because it may be committed without the term record.
+    for (const { jumpMs } of one.slice(1)) expect(jumpMs).toBeCloseTo(MINUTE_MS, -2);
   });
 
   it('have no jump if a follower restarts in an idle group, and is elected', async () => {
