@@ -11,11 +11,12 @@ const { values } = parseArgs({
   options: { since: { type: 'string' } },
 });
 const [since] = git('rev-parse', '--verify', values.since ?? mergeBaseWithMain());
+const onOutput = (text: string) => process.stdout.write(text);
 const results = {
-  lint: lint(),
+  lint: await lint({ onOutput }),
   rules: run(process.execPath, ['tooling/repo-checks/src/main.ts'], { output: 'inherit' }),
   build: turbo(['run', 'build', '--output-logs=errors-only'], { output: 'inherit' }),
-  types: typecheck(),
+  types: await typecheck({ onOutput }),
   tests: run(process.execPath, [...vitestCommand('.', []).args, `--changed=${since}`], {
     output: 'inherit',
     env: { SMALTI_TESTS: 'others' },

@@ -2,6 +2,7 @@
 import { basename, relative } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { REQUIREMENTS, type RequirementName } from '@smalti/config/requirements';
+import type { NotInstalled } from './set-up.ts';
 
 export interface Counts {
   readonly passed: number;
@@ -87,15 +88,11 @@ export function listSkips({ testResults }: VitestReport): Skip[] {
   );
 }
 
-/**
- * Returns the lines that close a test run, and whether the run passed. In CI, a skipped test counts as failed.
- *
- * @param reasons why the set-up could not install a requirement.
- */
+/** Returns the lines that close a test run, and whether the run passed. In CI, a skipped test counts as failed. */
 export function concludeRun(
   counts: Counts,
   skips: readonly Skip[],
-  reasons: ReadonlyMap<RequirementName, string>,
+  { reasons, advice }: NotInstalled,
   isCi: boolean,
 ): { readonly lines: readonly string[]; readonly isPassed: boolean } {
   const lines = [...new Set(skips.flatMap(({ lacks }) => lacks))].flatMap((name) => {
@@ -106,6 +103,7 @@ export function concludeRun(
       `  in: ${[...new Set(files)].join(', ')}`,
     ];
   });
+  if (skips.length > 0) lines.push(...advice);
   if (isCi && skips.length > 0) lines.push('CI is set, so the skipped tests count as failed');
   const all = addCounts(counts, { passed: 0, failed: isCi ? skips.length : 0 });
   const skipped = isCi || skips.length === 0 ? '' : `, ${skips.length} skipped`;
@@ -134,8 +132,11 @@ export function fileTimesOf({ testResults }: VitestReport, root: string): Timing
 
 /** Returns the lines that list the time of each phase, the total, and the slowest test files. */
 export function formatTimings(phases: readonly Timing[], files: readonly Timing[]): string[] {
-  const line = ({ name, ms }: Timing) => `${(ms / 1_000).toFixed(1).padStart(8)} s  ${name}`;
   const total = { name: 'in all', ms: phases.reduce((sum, { ms }) => sum + ms, 0) };
   const slowest = files.toSorted((a, b) => b.ms - a.ms).slice(0, SLOWEST_FILE_COUNT);
-  return [...[...phases, total].map(line), 'the slowest test files:', ...slowest.map(line)];
+  return [...[...phases, total].map(formatTiming), 'the slowest test files:', ...slowest.map(formatTiming)];
+}
+
+export function formatTiming({ name, ms }: Timing): string {
+  return `${(ms / 1_000).toFixed(1).padStart(8)} s  ${name}`;
 }

@@ -1,6 +1,6 @@
 import type { WriteStream } from 'node:tty';
 
-type Terminal = Pick<WriteStream, 'isTTY' | 'columns' | 'write'>;
+export type Terminal = Pick<WriteStream, 'isTTY' | 'columns' | 'write'>;
 
 /** A temporary progress line on a terminal. On any other stream it prints nothing. */
 export class StatusLine {

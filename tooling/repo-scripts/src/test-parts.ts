@@ -65,8 +65,11 @@ export interface Stage {
   readonly concurrency: number;
 }
 
-/** These packages take longest to test. They start first and get one batch for each core, so that no core is idle at the end. */
-const SLOWEST_PACKAGES = ['tooling/simulation', 'tooling/integration-tests'];
+/** Each batch may reserve blocks of ports, of which `free-port.ts` has 60. */
+const MAX_CORES = 32;
+
+/** A package that takes less is never split, because each batch must start Vitest and warm up the JIT compiler again. */
+const MIN_SPLIT_SECONDS = 20;
 
 /** These tests load all cores and expect no election, which a second test beside them can cause. */
 const CPU_SATURATING_TESTS = /\/test\/processes\/(greedy-ticket|large-batches)\./;
@@ -76,26 +79,27 @@ const mustRunAlone = (path: string) =>
 const needsRealTime = (path: string) => mustRunAlone(path) || path.includes('/test/processes/');
 const packageFolderOf = (path: string) => path.split('/', 2).join('/');
 
-/** Schedules test files. Tests with real processes depend on real time, so they run last, where other tests cannot starve them. */
-export function planStages(files: readonly string[], cores: number): Stage[] {
+type SecondsOf = (path: string) => number;
+
+/**
+ * Schedules test files. The longest batches of a stage start first, so that no core is idle at its end. Tests with real processes depend on
+ * real time, so they run last, where other tests cannot starve them.
+ */
+export function planStages(files: readonly string[], availableCores: number, secondsOf: SecondsOf): Stage[] {
+  const cores = Math.min(availableCores, MAX_CORES);
   const batchEach = (paths: readonly string[]) =>
-    paths.map((path) => ({ folder: packageFolderOf(path), files: [path] }));
+    longestFirst(paths, secondsOf).map((path) => ({ folder: packageFolderOf(path), files: [path] }));
   const timed = files.filter(needsRealTime);
+  const untimed = files.filter((path) => !needsRealTime(path));
+  // The extra batch uses the time in which others wait for sockets, timers or the disk.
+  const concurrency = cores + 1;
   return [
-    {
-      name: 'tests in one process',
-      batches: batchByPackage(
-        files.filter((path) => !needsRealTime(path)),
-        cores,
-      ),
-      // Some of these tests wait for sockets, timers or the disk.
-      concurrency: cores + 1,
-    },
+    { name: 'tests in one process', batches: batchByPackage(untimed, concurrency, secondsOf), concurrency },
     {
       name: 'tests with real processes',
       batches: batchEach(timed.filter((path) => !mustRunAlone(path))),
-      // These tests spend most of their time waiting for elections and for other processes.
-      concurrency: 2,
+      // Each of these tests runs several nodes, but spends most of its time waiting for them.
+      concurrency: Math.max(2, Math.floor(cores / 2)),
     },
     {
       name: 'tests that need the whole machine',
@@ -105,19 +109,21 @@ export function planStages(files: readonly string[], cores: number): Stage[] {
   ].filter(({ batches }) => batches.length > 0);
 }
 
-function batchByPackage(files: readonly string[], cores: number): Batch[] {
-  const packages = [...new Set(files.map(packageFolderOf))]
-    .map((folder) => ({ folder, files: files.filter((path) => packageFolderOf(path) === folder) }))
-    .sort((a, b) => b.files.length - a.files.length);
-  const split = ({ folder, files }: Batch) =>
-    Array.from({ length: Math.min(cores, files.length) }, (_, core) => ({
-      folder,
-      files: files.filter((_, i) => i % cores === core),
-    }));
-  return [
-    ...SLOWEST_PACKAGES.flatMap((longest) =>
-      packages.filter(({ folder }) => folder === longest).flatMap(split),
-    ),
-    ...packages.filter(({ folder }) => !SLOWEST_PACKAGES.includes(folder)),
-  ];
+/** Splits each package that would run for more than half of the stage. The other half leaves room for wrong estimates. */
+function batchByPackage(files: readonly string[], concurrency: number, secondsOf: SecondsOf): Batch[] {
+  const totalOf = (paths: readonly string[]) => paths.reduce((sum, path) => sum + secondsOf(path), 0);
+  const maxSeconds = Math.max(MIN_SPLIT_SECONDS, totalOf(files) / concurrency / 2);
+  const batches = [...new Set(files.map(packageFolderOf))].flatMap((folder) => {
+    const paths = files.filter((path) => packageFolderOf(path) === folder);
+    const count = Math.min(paths.length, Math.ceil(totalOf(paths) / maxSeconds));
+    const shares = Array.from({ length: count }, (): string[] => []);
+    for (const path of longestFirst(paths, secondsOf))
+      shares.reduce((shortest, share) => (totalOf(share) < totalOf(shortest) ? share : shortest)).push(path);
+    return shares.map((share) => ({ folder, files: share }));
+  });
+  return longestFirst(batches, (batch) => totalOf(batch.files));
+}
+
+function longestFirst<Item>(items: readonly Item[], secondsOf: (item: Item) => number): Item[] {
+  return items.toSorted((a, b) => secondsOf(b) - secondsOf(a));
 }

@@ -4,19 +4,21 @@
  *
  * With names, it only runs the test files whose paths contain one of them, from the sources.
  *
- * Usage: node run.js test [--no-install] [NAME... | --thorough [PART]...]
+ * Usage: node run.js test [--no-install] [--record-durations] [NAME... | --thorough [PART]...]
  */
 import { randomInt } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { requirementsOfRun } from '@smalti/config/requirements';
+import { Progress } from './progress.ts';
 import {
   addCounts,
   type Counts,
   concludeRun,
   countReport,
   fileTimesOf,
+  formatTiming,
   formatTimings,
   listFailures,
   listSkips,
@@ -24,9 +26,10 @@ import {
   summaryLine,
   type Timing,
 } from './report.ts';
-import { installRequirements } from './set-up.ts';
+import { installRequirements, thisHost } from './set-up.ts';
+import { estimateSeconds, readDurations, updateRows, writeDurations } from './test-durations.ts';
 import { type Batch, findTestFiles, PARTS, partOf, planStages, type Stage } from './test-parts.ts';
-import { lint, root, runNode, turbo, typecheck, vitestCommand } from './turbo.ts';
+import { build, lint, type Outcome, root, runAsync, typecheck, vitestCommand } from './turbo.ts';
 
 /** Fresh seeds start at a number up to this one. */
 const MAX_FIRST_SEED = 900_000_000;
@@ -34,11 +37,20 @@ const MAX_FIRST_SEED = 900_000_000;
 /** A batch of the default run that takes this long has hung. Without a limit, each of its tests could wait for its own timeout. */
 const MAX_BATCH_MS = 15 * 60_000;
 
-const { isThorough, mayInstall, names, parts, files } = parseArguments(process.argv.slice(2));
+const {
+  isThorough,
+  mayInstall,
+  recordsDurations,
+  names,
+  parts,
+  files: allFiles,
+} = parseArguments(process.argv.slice(2));
+const progress = new Progress();
+const runName = isThorough ? 'thorough' : 'default';
 const hasNameFilter = names.length > 0;
 const seed = process.env.SMALTI_SEED || String(randomInt(1_000, MAX_FIRST_SEED));
 const seedLines = isThorough ? [`fresh seeds start at ${seed}; SMALTI_SEED=${seed} repeats them`] : [];
-for (const line of seedLines) console.log(line);
+for (const line of seedLines) progress.log(line);
 
 const scratch = mkdtempSync(join(tmpdir(), 'smalti-test-reports-'));
 const env = {
@@ -49,36 +61,40 @@ const env = {
 };
 
 let counts: Counts = { passed: 0, failed: 0 };
+let finishedFileCount = 0;
 const failures: string[] = [];
 const skips: Skip[] = [];
 const phases: Timing[] = [];
 const fileTimes: Timing[] = [];
 
 const notInstalled = await runPhase('set-up', () =>
-  installRequirements(requirementsOfRun(isThorough), { mayInstall }),
+  installRequirements(requirementsOfRun(isThorough), { mayInstall, host: thisHost(progress) }),
 );
-if (hasNameFilter) await runPhase('tests', () => runBatch({ folder: '.', files }));
+if (hasNameFilter) await runPhase('tests', () => runBatch({ folder: '.', files: allFiles }));
 else await runParts();
 rmSync(scratch, { recursive: true });
+if (recordsDurations) recordDurations();
 
-console.log(`\n=== times\n${formatTimings(phases, fileTimes).join('\n')}`);
+progress.log(`\n=== times\n${formatTimings(phases, fileTimes).join('\n')}`);
 
-console.log(`\n=== summary`);
+progress.log(`\n=== summary`);
 const isCi = !['', 'false', '0'].includes(process.env.CI ?? '');
 const { lines, isPassed } = concludeRun(counts, skips, notInstalled, isCi);
-for (const line of [...failures, ...seedLines, ...lines]) console.log(line);
+for (const line of [...failures, ...seedLines, ...lines]) progress.log(line);
 process.exitCode = isPassed ? 0 : 1;
 
 function parseArguments(args: readonly string[]) {
   const all = Object.keys(PARTS);
   const takesParts = args.includes('--thorough');
   const isThorough = takesParts || process.env.SMALTI_THOROUGH === '1';
-  const words = args.filter((arg) => !['--', '--thorough', '--no-install'].includes(arg));
+  const words = args.filter(
+    (arg) => !['--', '--thorough', '--no-install', '--record-durations'].includes(arg),
+  );
   const unknown = words.find((word) => (takesParts ? !all.includes(word) : word.startsWith('-')));
   if (unknown !== undefined) {
     exitWithUsageError(`unknown argument "${unknown}"; use one of these commands:
-  pnpm test [--no-install] [NAME]...
-  pnpm test:thorough [--no-install] [PART]...   with the parts ${all.join(', ')}
+  pnpm test [--no-install] [--record-durations] [NAME]...
+  pnpm test:thorough [--no-install] [--record-durations] [PART]...   with the parts ${all.join(', ')}
   pnpm vitest [OPTION]... [NAME]...`);
   }
   const names = takesParts ? [] : words;
@@ -89,6 +105,7 @@ function parseArguments(args: readonly string[]) {
   return {
     isThorough,
     mayInstall: names.length === 0 && !args.includes('--no-install'),
+    recordsDurations: args.includes('--record-durations'),
     names,
     parts,
     files,
@@ -109,29 +126,39 @@ function exitWithUsageError(message: string): never {
 }
 
 async function runParts(): Promise<void> {
-  await runCheckedPhase('build', build);
-  if (parts.includes('packages')) {
-    await runCheckedPhase('typecheck', typecheck);
-    await runCheckedPhase('lint', lint);
-  }
-  for (const stage of planStages(files, availableParallelism()))
+  await runPhase('build', () => runCheck('build', build));
+  if (parts.includes('packages'))
+    await runPhase('typecheck and lint', () =>
+      Promise.all([runCheck('typecheck', typecheck), runCheck('lint', lint)]),
+    );
+  const durations = readDurations();
+  const secondsOf = (path: string) => estimateSeconds(durations, runName, path);
+  for (const stage of planStages(allFiles, availableParallelism(), secondsOf))
     await runPhase(stage.name, () => runStage(stage));
   for (const name of isThorough ? parts : []) {
     const { bugs } = PARTS[name] ?? {};
-    if (bugs !== undefined) await runPhase(name, () => testPlantedBugs(name, bugs));
+    if (bugs !== undefined) await runPhase(name, () => progress.track(name, testPlantedBugs(name, bugs)));
   }
 }
 
-async function runPhase<Result>(name: string, run: () => Result | Promise<Result>): Promise<Result> {
-  console.log(`\n=== ${name}`);
+async function runPhase<Result>(name: string, run: () => Promise<Result>): Promise<Result> {
+  progress.log(`\n=== ${name}`);
   const started = performance.now();
   const result = await run();
   phases.push({ name, ms: performance.now() - started });
   return result;
 }
 
-async function runCheckedPhase(name: string, run: () => { readonly status: number | null }): Promise<void> {
-  if ((await runPhase(name, run)).status !== 0) recordFailure(`${name} failed`);
+/** Runs a tool, and prints one line. The tool's output is printed only if it failed. */
+async function runCheck(name: string, run: () => Promise<Outcome>): Promise<void> {
+  const started = performance.now();
+  const { status, output } = await progress.track(name, run());
+  const result = `${name} ${status === 0 ? 'passed' : 'failed'}`;
+  if (status !== 0) {
+    progress.log(output);
+    recordFailure(result);
+  }
+  progress.log(formatTiming({ name: result, ms: performance.now() - started }));
 }
 
 function recordFailure(what: string): void {
@@ -139,9 +166,10 @@ function recordFailure(what: string): void {
   counts = addCounts(counts, { passed: 0, failed: 1 });
 }
 
-function build() {
-  const flags = ['--continue=dependencies-successful', '--output-logs=errors-only'];
-  return turbo(['run', 'build', ...flags], { output: 'inherit' });
+function recordDurations(): void {
+  const durations = readDurations();
+  const rows = updateRows(durations[runName], fileTimes, findTestFiles(root, isThorough));
+  writeDurations({ ...durations, [runName]: rows });
 }
 
 async function runStage({ batches, concurrency }: Stage): Promise<void> {
@@ -159,19 +187,27 @@ async function runBatch({ folder, files }: Batch): Promise<void> {
   const reports = mkdtempSync(join(scratch, 'batch-'));
   const vitest = vitestCommand(folder, files);
   const started = performance.now();
-  const { status, output } = await runNode([...vitest.args, '--maxWorkers=1'], {
+  const running = runAsync([process.execPath, ...vitest.args, '--maxWorkers=1'], {
     cwd: vitest.cwd,
     env: { ...env, ...vitest.env, SMALTI_TEST_REPORTS: reports },
-    output: hasNameFilter ? 'inherit' : 'pipe',
+    ...(hasNameFilter ? { onOutput: progress.write } : {}),
     ...(isThorough || hasNameFilter ? {} : { timeoutMs: MAX_BATCH_MS }),
   });
-  if (status !== 0 && !hasNameFilter) console.log(output);
+  const { status, output } = await progress.track(
+    files.length === 1 || hasNameFilter ? name : folder,
+    running,
+  );
+  finishedFileCount += files.length;
+  if (status !== 0 && !hasNameFilter) progress.log(output);
   const report = readJson(join(reports, 'tests.json'));
-  const seconds = ((performance.now() - started) / 1_000).toFixed(1);
-  if (report === undefined) return recordFailure(`${name}: Vitest ended after ${seconds} s without a report`);
+  const ms = performance.now() - started;
+  if (report === undefined)
+    return recordFailure(`${name}: Vitest ended after ${Math.round(ms / 1_000)} s without a report`);
   report.unhandled = readJson(join(reports, 'unhandled.json'));
   const result = countReport(report);
-  console.log(`${seconds.padStart(8)} s  ${name}: ${summaryLine(result)}`);
+  progress.log(
+    `${formatTiming({ name, ms })}: ${summaryLine(result)} [${finishedFileCount}/${allFiles.length} files]`,
+  );
   counts = addCounts(counts, result);
   skips.push(...listSkips(report));
   fileTimes.push(...fileTimesOf(report, root));
@@ -184,10 +220,10 @@ async function runBatch({ folder, files }: Batch): Promise<void> {
 
 /** Counts each planted bug as a test, which passes if the bug is found. */
 async function testPlantedBugs(name: string, args: readonly string[]): Promise<void> {
-  const command = ['tooling/repo-scripts/src/launch.ts', 'sim:bugs', ...args];
-  const { status, output } = await runNode(command, {
+  const command = [process.execPath, 'tooling/repo-scripts/src/launch.ts', 'sim:bugs', ...args];
+  const { status, output } = await runAsync(command, {
     env: { NODE_COMPILE_CACHE: env.NODE_COMPILE_CACHE },
-    output: 'inherit',
+    onOutput: progress.write,
   });
   const [line, found = 0, all = 0] = /^(\d+) of (\d+) planted bugs were found$/m.exec(output) ?? [];
   const result = { passed: Number(found), failed: Number(all) - Number(found) };

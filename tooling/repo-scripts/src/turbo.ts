@@ -45,13 +45,18 @@ export function run(
   });
 }
 
-export function lint(): SpawnSyncReturns<string> {
-  return run(process.execPath, [BIOME, 'check', '--error-on-warnings'], { output: 'inherit' });
+export function build(): Promise<Outcome> {
+  const flags = ['--continue=dependencies-successful', '--output-logs=errors-only'];
+  return runAsync([process.execPath, TURBO, 'run', 'build', ...flags], { env: TURBO_ENV });
+}
+
+export function lint(options: AsyncOptions = {}): Promise<Outcome> {
+  return runAsync([process.execPath, BIOME, 'check', '--error-on-warnings'], options);
 }
 
 /** Checks the types of all packages, with their tests. Without `--force`, the compiler would not notice that a library has changed. */
-export function typecheck(): SpawnSyncReturns<string> {
-  return run(process.execPath, [TSC, '--build', '--force'], { output: 'inherit', env: COMPILER_ENV });
+export function typecheck(options: AsyncOptions = {}): Promise<Outcome> {
+  return runAsync([process.execPath, TSC, '--build', '--force'], { ...options, env: COMPILER_ENV });
 }
 
 /** Runs Turborepo to completion. */
@@ -59,12 +64,24 @@ export function turbo(args: readonly string[], options: CommandOptions): SpawnSy
   return run(process.execPath, [TURBO, ...args], { ...options, env: { ...TURBO_ENV, ...options.env } });
 }
 
-/** Runs a Node.js program beside other work. It returns the output, and with `inherit` also prints it as it arrives. */
-export function runNode(
-  args: readonly string[],
-  options: CommandOptions & { readonly timeoutMs?: number },
-): Promise<{ readonly status: number | null; readonly output: string }> {
-  const child = spawn(process.execPath, args, {
+interface AsyncOptions extends Omit<CommandOptions, 'output'> {
+  readonly timeoutMs?: number;
+  /** Receives the output as it arrives. */
+  readonly onOutput?: (text: string) => void;
+}
+
+/** The exit code of a command, and all that it printed. */
+export interface Outcome {
+  readonly status: number | null;
+  readonly output: string;
+}
+
+/** Runs a command without input, beside other work. */
+export function runAsync(
+  [program = '', ...args]: readonly string[],
+  options: AsyncOptions,
+): Promise<Outcome> {
+  const child = spawn(program, args, {
     cwd: options.cwd ?? root,
     env: { ...process.env, ...options.env },
     stdio: ['ignore', 'pipe', 'pipe'],
@@ -75,7 +92,7 @@ export function runNode(
   for (const stream of streams) {
     stream.setEncoding('utf8').on('data', (text: string) => {
       output += text;
-      if (options.output === 'inherit') process.stdout.write(text);
+      options.onOutput?.(text);
     });
   }
   return new Promise((resolve) => {

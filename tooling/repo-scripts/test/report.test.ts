@@ -108,7 +108,12 @@ describe('tests that lack a requirement', () => {
     testResults: [{ name: '/a/dns.test.ts', status: 'passed', message: '', assertionResults }],
   });
   const conclude = (isCi: boolean) =>
-    concludeRun({ passed: 3, failed: 0 }, skips, new Map([['dnsmasq', 'no root']]), isCi);
+    concludeRun(
+      { passed: 3, failed: 0 },
+      skips,
+      { reasons: new Map([['dnsmasq', 'no root']]), advice: ['a command'] },
+      isCi,
+    );
 
   it('are named with the reason, and counted once', () => {
     expect(conclude(false)).toEqual({
@@ -120,6 +125,7 @@ describe('tests that lack a requirement', () => {
         expect.stringContaining('network namespaces'),
         expect.stringContaining('why:'),
         '  in: dns.test.ts',
+        'a command',
         '3 passed, 0 failed, 1 skipped',
       ],
     });
@@ -128,7 +134,9 @@ describe('tests that lack a requirement', () => {
   it('fail a run in CI', () => {
     const { lines, isPassed } = conclude(true);
     expect([isPassed, lines.at(-1)]).toEqual([false, '3 passed, 1 failed']);
-    expect(concludeRun({ passed: 3, failed: 0 }, [], new Map(), true)).toEqual({
+    expect(
+      concludeRun({ passed: 3, failed: 0 }, [], { reasons: new Map(), advice: ['a command'] }, true),
+    ).toEqual({
       isPassed: true,
       lines: ['3 passed, 0 failed'],
     });

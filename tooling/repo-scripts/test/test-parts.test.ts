@@ -3,6 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { actionlintPath, needs } from '@smalti/config/requirements';
 import { describe, expect, it } from 'vitest';
+import { estimateSeconds, readDurations, updateRows } from '../src/test-durations.ts';
 import { findTestFiles, PARTS, partOf, planStages } from '../src/test-parts.ts';
 import { root } from '../src/turbo.ts';
 
@@ -31,13 +32,45 @@ it('every list of planted bugs is in one part', () => {
 });
 
 it.each([1, 2, 64])('on %i cores, each file runs once, and tests with real processes run last', (cores) => {
-  const stages = planStages(thorough, cores).map(({ batches }) => batches.flatMap(({ files }) => files));
+  const durations = readDurations();
+  const plan = planStages(thorough, cores, (path) => estimateSeconds(durations, 'thorough', path));
+  const stages = plan.map(({ batches }) => batches.flatMap(({ files }) => files));
   expect(stages.flat().sort()).toEqual(thorough);
   expect(stages[0]?.filter((path) => /\/test\/(processes|deploy)\//.test(path))).toEqual([]);
   // Vitest would run all files of the package for an empty batch.
-  expect(
-    planStages(thorough, cores).flatMap(({ batches }) => batches.map(({ files }) => files)),
-  ).not.toContainEqual([]);
+  expect(plan.flatMap(({ batches }) => batches.map(({ files }) => files))).not.toContainEqual([]);
+});
+
+describe('the schedule', () => {
+  const filesIn = (folder: string, count: number) =>
+    Array.from({ length: count }, (_, i) => `packages/${folder}/${i}.test.ts`);
+  const small = Array.from({ length: 60 }, (_, i) => filesIn(`small-${i}/test`, 2)).flat();
+  const files = [...small, ...filesIn('large/test', 11), ...filesIn('large/test/processes', 9)];
+  const plan = (cores: number) => planStages(files, cores, (path) => (path.endsWith('/7.test.ts') ? 50 : 10));
+
+  it.each([
+    [2, [11]],
+    [12, [1, 5, 5]],
+  ])('on %i cores, starts with the longest package, in batches of %j files', (cores, sizes) => {
+    expect(plan(cores)[0]?.batches.map(({ files }) => files.length)).toEqual([
+      ...sizes,
+      ...Array(60).fill(2),
+    ]);
+  });
+
+  it('runs more tests with real processes at once on more cores, the longest first', () => {
+    expect([1, 2, 12].map((cores) => plan(cores)[1]?.concurrency)).toEqual([2, 2, 6]);
+    expect(plan(2)[1]?.batches[0]?.files).toEqual(['packages/large/test/processes/7.test.ts']);
+  });
+
+  it('records only the slow files that exist, and keeps those that did not run', () => {
+    const measured = [
+      { name: 'faster', ms: 900 },
+      { name: 'added', ms: 7_200 },
+    ];
+    const rows = updateRows({ deleted: 9, faster: 9, notRun: 9 }, measured, ['added', 'faster', 'notRun']);
+    expect(rows).toEqual({ added: 7, notRun: 9 });
+  });
 });
 
 it.each([
