@@ -31,3 +31,24 @@ jobs:
           persist-credentials: false
       - uses: ./.github/actions/set-up
       - run: .ci/run
+
+  macos:
+    if: github.event_name != 'pull_request' || github.event.pull_request.head.repo.full_name != github.repository
+    runs-on: macos-latest
+    timeout-minutes: 60
+    # A failure must not block releases before this job has passed once.
+    continue-on-error: true
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 24
+      - run: npx -y pnpm@10 install --frozen-lockfile
+      # With CI=true, the tests that need Linux or Debian's packages would count as failed instead of skipped.
+      - run: CI=false npx -y pnpm@10 test --no-install
+        timeout-minutes: 50
+        env:
+          # The default folder lies behind a symbolic link, so its files have two paths.
+          TMPDIR: /private/tmp
