@@ -1,3 +1,4 @@
+import { seeds } from '@smalti/config/thorough';
 import type { ReadSetShare } from '@smalti/core/internal';
 import { SimRandom } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
@@ -78,6 +79,32 @@ describe('compared with a list of all reads', () => {
       }
     }
   });
+
+  it.each(seeds([1, 2, 3, 4, 5, 6], 200))(
+    'a large set covers each of its nested and overlapping reads, with seed %i',
+    (seed) => {
+      const random = new SimRandom(seed);
+      // With long keys, the set is also widened during its run.
+      const stem = 'k'.repeat(seed % 2 === 0 ? 0 : random.pick([500, 1_020]));
+      const reads = times(1_100 + random.below(1_000), () => {
+        const [prefix, first] = [random.pick(['m\0', 'n\0']) + stem, 1e6 + random.below(1e6)];
+        const width = random.chance(0.003) ? 300_000 : random.pick([0, 0, 3, 1_000]);
+        return { from: prefix + first, to: width === 0 ? `${prefix + first}\0` : prefix + (first + width) };
+      });
+      const set = new ReadSet();
+      for (const { from, to } of reads) to.endsWith('\0') ? set.addKey(from) : set.addRange(from, to);
+      reads.sort((a, b) => (a.from < b.from ? -1 : 1));
+      for (const maxBytes of [1e9, random.below(100_000), 0]) {
+        const ranges = set.fit(maxBytes);
+        let at = -1;
+        const missed = reads.find(({ from, to }) => {
+          while ((ranges[at + 1]?.from ?? '\xff') <= from) at++;
+          return (ranges[at]?.to ?? '') < to;
+        });
+        expect(missed).toBeUndefined();
+      }
+    },
+  );
 
   it('a set that is widened during its run and afterwards covers both ends of every read', () => {
     const { below, map } = createSampler(5, []);

@@ -1,5 +1,5 @@
 import { Simulation } from '@smalti/simulator';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { ReplicaWork } from '../../src/group/replica-work.ts';
 import { StallDetector } from '../../src/status/stall-detector.ts';
 
@@ -55,40 +55,62 @@ const WAITS = {
   'an install': ({ driver, applier }) => driver.commit++ && Object.assign(applier, { paused: true }),
   'a repair': ({ driver, checkpoints }) =>
     driver.commit++ && Object.assign(checkpoints, { isQuarantined: true }),
+  'a failing repair': ({ driver, checkpoints }) =>
+    driver.commit++ && Object.assign(checkpoints, { isQuarantined: true, isRepairFailing: true }),
+  'a sync session': ({ driver }) => Object.assign(driver, { lacksEntries: true, syncSession: {} }),
+  'space for its log': ({ driver }) => Object.assign(driver, { isDiskFull: true }),
+  'space for a checkpoint': ({ driver, pager, writer }) =>
+    driver.commit++ &&
+    Object.assign(pager, { isWaiting: true }) &&
+    Object.assign(writer, { waitsForSpace: true }),
+  'a restart': ({ driver, applier }) => driver.commit++ && Object.assign(applier, { stopped: true }),
 } satisfies Record<string, (replica: Replica) => unknown>;
 
 const STEPS = {
   'stores entries': ({ driver }) => driver.durable++,
   'stores only its term': ({ driver }) => driver.finishedWrites++,
   'receives a large entry': ({ work }) => work.entriesArriving(),
-  'fetches chunks': ({ work }) => work.syncAdvanced(),
+  'fetches chunks': ({ work }) => work.syncAdvanced(true),
+  'verifies chunks': ({ work }) => work.syncAdvanced(),
   'writes a checkpoint': ({ checkpoints }) => checkpoints.steps++,
   'reads its paged state': ({ views }) => views.coldReads++,
   'searches its log': ({ skipsInLog }) => skipsInLog.searchedEntries++,
 } satisfies Record<string, (replica: Replica) => unknown>;
 
-it.each([
-  ['a log write', 'stores entries', 'healthy'],
-  ['a log write', 'fetches chunks', 'cannot store'],
-  ['a log write', 'writes a checkpoint', 'cannot store'],
-  ['missing entries', 'fetches chunks', 'healthy'],
-  ['missing entries', 'stores only its term', 'cannot store'],
-  ['missing entries', 'receives a large entry', 'healthy'],
-  ['a log write', 'receives a large entry', 'cannot store'],
-  ['a log read', 'searches its log', 'healthy'],
-  ['a log read', 'writes a checkpoint', 'cannot apply'],
-  ['a checkpoint', 'writes a checkpoint', 'healthy'],
-  ['a checkpoint', 'stores entries', 'cannot apply'],
-  ['a checkpoint', 'reads its paged state', 'cannot apply'],
-  ['a failing checkpoint', 'writes a checkpoint', 'cannot apply'],
-  ['an install', 'reads its paged state', 'healthy'],
-  ['a repair', 'fetches chunks', 'healthy'],
-  ['a repair', 'stores entries', 'cannot apply'],
-] as const)('a node that waits for %s, and %s: %s', async (wait, step, verdict) => {
-  const replica = idleReplica();
-  WAITS[wait](replica);
-  await replica.run(20, () => STEPS[step](replica));
-  expect(replica.verdicts.slice(1)).toEqual(verdict === 'healthy' ? [] : [verdict]);
+type Wait = keyof typeof WAITS;
+type Step = keyof typeof STEPS;
+
+/** For each wait, the work that it holds up, and the only steps that bring its end nearer. */
+const PROGRESS: Record<Wait, readonly [work: string, ...steps: Step[]]> = {
+  'a log write': ['store', 'stores entries', 'stores only its term'],
+  'space for its log': ['store', 'stores entries'],
+  'missing entries': [
+    'store',
+    'stores entries',
+    'receives a large entry',
+    'fetches chunks',
+    'verifies chunks',
+  ],
+  'a sync session': ['store', 'stores entries', 'fetches chunks', 'verifies chunks'],
+  'a log read': ['apply', 'searches its log'],
+  'a checkpoint': ['apply', 'writes a checkpoint'],
+  'a failing checkpoint': ['apply'],
+  'space for a checkpoint': ['apply'],
+  // During an install, only the machine reads views, to rebuild its database. At other times, queries read them.
+  'an install': ['apply', 'fetches chunks', 'verifies chunks', 'searches its log', 'reads its paged state'],
+  'a repair': ['apply', 'fetches chunks', 'verifies chunks', 'searches its log'],
+  'a failing repair': ['apply', 'fetches chunks', 'searches its log'],
+  'a restart': ['apply'],
+};
+
+describe.each(Object.keys(WAITS) as Wait[])('the verdict on a node that waits for %s', (wait) => {
+  it.each(Object.keys(STEPS) as Step[])('and %s', async (step) => {
+    const [work, ...progress] = PROGRESS[wait];
+    const replica = idleReplica();
+    WAITS[wait](replica);
+    await replica.run(20, () => STEPS[step](replica));
+    expect(replica.verdicts.slice(1)).toEqual(progress.includes(step) ? [] : [`cannot ${work}`]);
+  });
 });
 
 it('does not count the pause of a process', async () => {
