@@ -115,6 +115,52 @@ describe('a node whose checkpoint store fails', () => {
   );
 });
 
+describe('at each step of a join and of the close of its group', () => {
+  it.each(['the node closes', 'the group is joined again', 'the store fails'])(
+    '%s, and each machine closes once, before the store',
+    async (event) => {
+      for (let steps = 0, isOver = false; !isOver; steps++) {
+        const { sim, node, store, closed } = createRecordingNode([]);
+        const groups = new Set<{ close(): Promise<void> }>();
+        const close = async (): Promise<void> => {
+          await new Promise<void>((resolve) => sim.schedule(5, 'machine closes', resolve));
+          closed.push('machine');
+        };
+        const join = async () => {
+          const group = await node.join({
+            keys: [new Uint8Array(16)],
+            machine: { ...noopMachine(), close },
+            sync: [],
+          });
+          groups.add(group);
+          return group;
+        };
+        let hasEnded = false;
+        const first = join()
+          .then((group) => group.close())
+          .catch((error) => error.code)
+          .finally(() => {
+            hasEnded = true;
+          });
+        await sim.runUntil(() => hasEnded || sim.events >= steps, 1_000);
+        isOver = hasEnded;
+        if (event === 'the store fails') store.fail();
+        else await sim.complete<unknown>(event === 'the node closes' ? node.close() : join());
+        expect(await sim.complete(first)).toBeOneOf(
+          event === 'the store fails' ? [undefined, 'STORAGE_FAILED'] : [undefined],
+        );
+        // `await using` repeats the close, which must not affect a group that was joined since.
+        await sim.complete(Promise.allSettled([[...groups][0]?.close(), node.close()]));
+        expect(
+          closed.filter((name) => name !== 'log'),
+          `after ${steps} steps`,
+        ).toEqual([...Array(groups.size).fill('machine'), 'transport', 'store']);
+        expect([store.data.inUse, sim.idle]).toEqual([false, 'no event is scheduled']);
+      }
+    },
+  );
+});
+
 it('passes each joined group to the meter once', async () => {
   const { sim, node, join, joined } = createRecordingNode([]);
   const groups = [await join('one'), await join('one'), await join('two')];

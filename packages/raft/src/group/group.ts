@@ -99,6 +99,7 @@ export class GroupFacade<Command, Query, Result>
   readonly #runtime: GroupRuntime;
   readonly #clock: Clock;
   readonly #onClosing: (closing: Promise<void>) => void;
+  #isClosing = false;
 
   constructor(runtime: GroupRuntime, clock: Clock, onClosed: (closing: Promise<void>) => void) {
     super(runtime);
@@ -275,7 +276,9 @@ export class GroupFacade<Command, Query, Result>
 
   override async close(): Promise<void> {
     const closing = this.#runtime.close();
-    this.#onClosing(closing);
+    // By the time of a second call, the node may have joined this group again.
+    if (!this.#isClosing) this.#onClosing(closing);
+    this.#isClosing = true;
     await closing;
   }
 
