@@ -1,11 +1,14 @@
+import { delayZeroTimers } from '@smalti/config/late-timers';
 import type { StateMachine } from '@smalti/core';
 import type { Member as Node, Protocols } from '@smalti/node';
 import type { AllSettings } from '@smalti/node/internal';
-import type { Simulation } from '@smalti/simulator';
+import { SimRandom, type Simulation } from '@smalti/simulator';
 import { TestClient, TestHosts, TestNode } from 'smalti/internal';
 import { type Replica, ScriptedCluster } from './scripted-cluster.ts';
 import { WireTap } from './wire-tap.ts';
 
+/** From this seed on, I/O may overtake a timer of 0 ms. The planted bugs are recorded with the earlier seeds. */
+const FIRST_SEED_WITH_LATE_TIMERS = 3;
 const WALL_START = Date.UTC(2030, 0, 1);
 /** Even the longest scenario ends well within this much virtual time, unless something waits forever. */
 const MAX_SCENARIO_MS = 300_000;
@@ -51,6 +54,8 @@ export class WholeCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> extend
     this.#hosts = new TestHosts(options.seed, WALL_START);
     this.sim = this.#hosts.time.simulation;
     this.sim.network.set({ delay: [0.1, 1] });
+    if (options.seed >= FIRST_SEED_WITH_LATE_TIMERS)
+      delayZeroTimers(this.sim, new SimRandom(`timers ${options.seed}`));
     this.tap = new WireTap(this.sim);
   }
 

@@ -295,7 +295,8 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
 };
 
 async function run(scenario: Scenario, neighbours: readonly Neighbour[], trial: Trial): Promise<void> {
-  const harness = new LockHarness();
+  // These tests measure how late a call settles, so its timers must be punctual.
+  const harness = new LockHarness(null);
   const { sim, machine } = harness;
   const leaks = new Leaks();
   leaks.countFollowers(machine);

@@ -1,4 +1,6 @@
+import { seeds } from '@smalti/config/thorough';
 import { SmaltiError } from '@smalti/core';
+import { SimRandom } from '@smalti/simulator';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { type Job, UnrecoverableError } from '../../src/index.ts';
 import {
@@ -15,8 +17,8 @@ const down = () => Promise.reject(new Error('down'));
 type Handler = (job: Job<string>, effect: <T>(value: T) => T, worker: Process) => unknown;
 
 /** Works on one job for a minute. Returns the values of the effects, and the job's status. */
-async function work(handler: Handler, options = {}, version = 6) {
-  const { sim, harness, a, b } = threeProcesses();
+async function work(handler: Handler, options = {}, version = 6, timerSeed?: number) {
+  const { sim, harness, a, b } = threeProcesses(timerSeed);
   harness.version = version;
   const queue = a.collections.queue<string>('q', { keepResultMs: 1e9, attempts: 3, leaseMs: 9_000 });
   const { id } = await sim.complete(queue.put('job', options));
@@ -364,6 +366,26 @@ describe('a race keeps its winner', () => {
     await sim.runFor(1_000);
     expect(effects).toEqual(Array(5).fill('fast'));
   });
+
+  it.each(seeds([1, 2, 3, 4, 5, 6], 200))(
+    'and its whole order if records overtake timers, with seed %i',
+    async (seed) => {
+      const random = new SimRandom(seed);
+      const handler: Handler = async (job, effect, worker) => {
+        worker.oneWayMs = random.pick([0.1, 1]);
+        const order: string[] = [];
+        const runBranch = async (branch: string) => {
+          for (const name of [`${branch}1`, `${branch}2`])
+            order.push(await job.step(name, () => pause(worker, random.below(4)).then(() => name)));
+        };
+        await Promise.all([...'abcd'].map(runBranch));
+        effect(order);
+        await down();
+      };
+      const { effects } = await work(handler, {}, 6, seed);
+      expect(effects).toEqual(Array(3).fill(effects[0]));
+    },
+  );
 });
 
 describe('a refusal for the machine version', () => {

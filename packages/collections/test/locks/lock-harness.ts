@@ -1,6 +1,7 @@
+import { delayZeroTimers } from '@smalti/config/late-timers';
 import { type ErrorCode, type LogFields, SmaltiError, silentLogger } from '@smalti/core';
 import { priorityOf } from '@smalti/keyspace';
-import { type SimNode, Simulation } from '@smalti/simulator';
+import { type SimNode, SimRandom, Simulation } from '@smalti/simulator';
 import {
   type Collections,
   downgrade,
@@ -51,6 +52,11 @@ export class LockHarness {
   /** The active state machine version. */
   version: number = this.machine.version;
   #jumpedMs = 0;
+
+  /** @param timerSeed decides which timers of 0 ms are overtaken by replies. With null, all timers are punctual. */
+  constructor(timerSeed: number | null = 1) {
+    if (timerSeed !== null) delayZeroTimers(this.sim, new SimRandom(`timers ${timerSeed}`));
+  }
 
   get time(): number {
     return START_TIME + this.#jumpedMs + Math.floor(this.sim.now);
@@ -199,10 +205,10 @@ export function untilAborted({ signal }: { readonly signal: AbortSignal }): Prom
 }
 
 /** Returns a test harness with three processes. */
-export function threeProcesses(): { readonly harness: LockHarness; readonly sim: Simulation } & Readonly<
-  Record<'a' | 'b' | 'c', Process>
-> {
-  const harness = new LockHarness();
+export function threeProcesses(
+  timerSeed?: number,
+): { readonly harness: LockHarness; readonly sim: Simulation } & Readonly<Record<'a' | 'b' | 'c', Process>> {
+  const harness = new LockHarness(timerSeed);
   return {
     harness,
     sim: harness.sim,

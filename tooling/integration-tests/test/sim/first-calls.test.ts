@@ -12,7 +12,7 @@ type Cluster = WholeCluster<KvCommand, KvQuery, KvResult, KvMachine>;
 function withLateMember(
   scenario: (cluster: Cluster, apis: Record<'member' | 'client', Smalti>) => Promise<void>,
 ) {
-  const cluster: Cluster = new WholeCluster({ seed: 1, machine: () => new KvMachine() });
+  const cluster: Cluster = new WholeCluster({ seed: 3, machine: () => new KvMachine() });
   return cluster.run(async () => {
     await cluster.start();
     await cluster.until('the genesis entry', () => cluster.member('n1').group.status().cluster !== null);
@@ -71,7 +71,7 @@ it.each(['runs', 'has stopped', 'stopped before this node started'])(
   'calls ask for an upgrade if a member of release 0.1.0 %s',
   (state) => {
     const machine = (isUpgraded: boolean) => Object.assign(new KvMachine(), isUpgraded ? {} : { version: 1 });
-    const cluster: Cluster = new WholeCluster({ seed: 1, machine });
+    const cluster: Cluster = new WholeCluster({ seed: 3, machine });
     cluster.upgraded.add('n1').add('n2');
     cluster.tap.oldProtocolNodes.add('n3');
     cluster.tap.oldProtocol = 1;

@@ -116,6 +116,8 @@ export interface Plan {
   readonly restores: boolean;
   /** True if a copy of the data directories runs for a while after the faults, with the same archive. */
   readonly copies?: boolean;
+  /** True if I/O may overtake a timer of 0 ms. */
+  readonly hasLateTimers?: boolean;
   /** Set for a seed `archive-N`, which has its own course instead of workloads and faults. */
   readonly archive?: ArchivePlan;
 }
@@ -178,6 +180,7 @@ export function drawPlan(seed: number): Plan {
     workloads,
     faults: [...new Set([...faults, ...threats()])],
     ...drawPhases(random, shape, isLiveness),
+    hasLateTimers: seed % 3 === 2,
   };
 }
 
@@ -217,7 +220,15 @@ export function drawServicePlan(number: number, isPaged: boolean): Plan {
   if (origin === 'rolling switch') faults.push(!isLiveness && random.chance(0.8) ? 'switch' : 'upgrade');
   else if (shape.ephemeral === 0 && random.chance(0.2)) faults.push('upgrade');
   const lanes = Math.max(phases.lanes, faults.includes('switch') ? 2 : 1);
-  return { seed, shape, workloads: [], faults: [...new Set(faults)], ...phases, lanes };
+  return {
+    seed,
+    shape,
+    workloads: [],
+    faults: [...new Set(faults)],
+    ...phases,
+    lanes,
+    hasLateTimers: number % 3 === 1,
+  };
 }
 
 function drawPhases(random: SimRandom, shape: Shape, isLiveness: boolean) {

@@ -1,5 +1,6 @@
+import { delayZeroTimers } from '@smalti/config/late-timers';
 import type { LoggerLike } from '@smalti/platform-node';
-import type { SimRandom, Simulation } from '@smalti/simulator';
+import { SimRandom, type Simulation } from '@smalti/simulator';
 import { MemoryArchive } from '@smalti/storage-memory';
 import { TestHosts } from 'smalti/internal';
 import { ArchiveOracle } from './archive/oracle.ts';
@@ -40,6 +41,7 @@ export class World {
     this.plan = plan;
     this.hosts = new TestHosts(plan.seed, WALL_START);
     this.sim = this.hosts.time.simulation;
+    if (plan.hasLateTimers) delayZeroTimers(this.sim, new SimRandom(`timers ${plan.seed}`));
     this.random = this.sim.random.fork('operator');
     this.clocks = new WallClocks(this.sim);
     this.archiveOracle = new ArchiveOracle(this);
