@@ -125,8 +125,8 @@ export class DirectoryStores {
     const context = { ...place, node, accept, progress, ...(isBuiltIn ? { options: wal } : {}) };
     const store = await this.#open<LogStoreContext, LogStore>('logStore', factory, context, recorded);
     await closeOnError(store, async () => {
-      // If the lock is already held at this point, the log store has taken it.
-      if (!isBuiltIn && !isCopied && this.#access?.readOnly !== 'shared') await this.#holdLock(place.disk);
+      if (!isBuiltIn && !isCopied && this.#access?.readOnly !== 'shared')
+        await this.#lockForPlugin(place.disk, directory);
       if (recorded?.durable && recorded.incarnation !== store.identity.incarnation)
         throw logMismatchError(directory, store, isCopied);
       accept(store.groups);
@@ -273,6 +273,14 @@ export class DirectoryStores {
         resolve(error);
       });
     });
+  }
+
+  /** Locks the directory of a log store plugin. If the lock is already held, that store has taken it. */
+  async #lockForPlugin(disk: Disk, directory: string): Promise<void> {
+    const error = await this.#holdLock(disk);
+    if (error?.code !== 'io' || this.#access !== undefined) return;
+    const message = `${directory} cannot be locked (${error.message}); check the disk`;
+    throw new SmaltiError('STORAGE_FAILED', message, { cause: error, details: { directory } });
   }
 
   /** Keeps nodes out of the directory while a plugin reads its copy. A directory on a read-only mount cannot be locked, and needs no lock. */
