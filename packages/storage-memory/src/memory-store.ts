@@ -145,6 +145,8 @@ export class MemoryStore implements LogStore {
     });
     this.#fault = error;
     const pending = this.#queue.takeAll();
+    // A close that fails still releases the data.
+    if (pending.some(({ owner }) => owner === this)) this.data.inUse = false;
     this.#defer(() => {
       for (const { done } of pending) done(error);
       if (pending.length === 0) this.#onFault?.(error);

@@ -30,15 +30,15 @@ export class Leaks {
   }
 
   /** Records that `resource` is in use, until its method `end` is called. Returns the resource. */
-  until<End extends string, Resource extends Record<End, () => unknown>>(
+  until<End extends string, Resource extends Record<End, (...args: never[]) => unknown>>(
     name: string,
     resource: Resource,
     end: End,
   ): Resource {
     const [close, method] = [this.open(name), resource[end].bind(resource)];
-    const counted = () => {
+    const counted = (...args: never[]) => {
       close();
-      return method();
+      return method(...args);
     };
     return Object.assign(resource, { [end]: counted });
   }
