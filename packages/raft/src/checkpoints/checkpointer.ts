@@ -175,6 +175,9 @@ export class Checkpointer {
       onStored: (manifest) => {
         this.#lastOwnCheckpoint = { at: manifest.anchor, root: manifest.root };
         this.#lastOwnManifest = manifest;
+        // A store keeps its copy of a chunk that is put again, so this checkpoint inherits any damage that no read has found yet.
+        if (this.pager !== null && /* mark: mended-is-verified */ this.#keptCheckpoints.hasDamaged)
+          this.#verifyRepair(this.#lastOwnCheckpoint);
         this.#keptCheckpoints.computed(manifest);
         context.wake();
       },
@@ -395,6 +398,7 @@ export class Checkpointer {
   /** Damage seldom stops at one chunk, and a paged state is installed without reading its leaves. */
   #verifyRepair({ at, root }: Anchor): void {
     this.#lastRepair = { index: at.index, isVerified: false };
+    this.pager?.cancelOtherCheck(root);
     this.pager?.checkAll(root);
   }
 

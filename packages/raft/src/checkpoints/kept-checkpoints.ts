@@ -71,6 +71,11 @@ export class KeptCheckpoints {
     return this.manifests.filter(({ agreed, root }) => agreed && !this.#damagedRoots.has(root));
   }
 
+  /** True while the store has a damaged checkpoint that a start or a repair has passed over. */
+  get hasDamaged(): boolean {
+    return this.manifests.some(({ root }) => this.#damagedRoots.has(root));
+  }
+
   /** Records that the state was loaded at `index`. Later checkpoints count as damaged until the replay has computed them again. */
   loadedAt(index: number): void {
     const later = this.manifests.filter(({ agreed, anchor }) => agreed && anchor.index > index);

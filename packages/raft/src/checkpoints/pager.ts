@@ -226,6 +226,11 @@ export class Pager {
     });
   }
 
+  /** Ends a running {@link checkAll}, unless it checks `root`. */
+  cancelOtherCheck(root: ChunkName | null): void {
+    if (this.#runningCheck?.root !== root) this.#runningCheck = null;
+  }
+
   /** True while {@link checkAll} runs. */
   get isChecking(): boolean {
     return this.#runningCheck !== null;
@@ -233,7 +238,7 @@ export class Pager {
 
   /** Forgets what was known of a state that is replaced. A check of the new state's `root` goes on, so that it finds all damage at once. */
   reset(root: ChunkName | null = null): void {
-    if (this.#runningCheck?.root !== root) this.#runningCheck = null;
+    this.cancelOtherCheck(root);
     this.beginCatchUp();
     this.#hasPrivateCheckpoint = false;
     this.#storedIndex = 0;

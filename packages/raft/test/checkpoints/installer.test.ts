@@ -134,6 +134,14 @@ class World {
 }
 
 describe('an install', () => {
+  it('that meets new damage as it replaces the state ends no repair, and leaves applying paused', async () => {
+    const world = await World.make();
+    world.behind.applier.install = () => false;
+    world.install();
+    await world.completeWrite();
+    expect([world.installed, world.behind.applier.paused, world.installer.isBusy]).toEqual([[], true, false]);
+  });
+
   it('is refused while a diverged state is unsaved, even if that begins during the load', async () => {
     const world = await World.make();
     expect(world.install()).toBeNull();

@@ -129,6 +129,12 @@ export const PAGING_BUGS: readonly Bug[] = [
       replace: '',
     },
   }),
+  ...bugsFor('tooling/integration-tests/test/paging/interrupted-repairs.test.ts', /also mends a leaf/, {
+    'mended-checkpoint-unverified': {
+      what: 'A checkpoint that a replay has written again keeps its other corrupt chunks',
+      marks: { 'mended-is-verified': 'false' },
+    },
+  }),
   ...bugsFor('tooling/integration-tests/test/paging/paged-nodes.test.ts', /from before the gap in the log/, {
     'repair-behind-the-log': {
       what: 'A repair takes a checkpoint that the log does not continue',
