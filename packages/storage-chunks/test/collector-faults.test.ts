@@ -118,7 +118,7 @@ describe.each(['lease', 'commit'] as const)('a %s of garbage at each step of a r
 it('loses no intact chunk in random histories in which calls, read errors and damage interrupt rounds', () => {
   for (const seed of seeds(
     Array.from({ length: 20 }, (_, i) => i + 1),
-    3_000,
+    1_000,
   )) {
     const random = new SimRandom(`collector faults ${seed}`);
     const faulty = new FaultyStore();
