@@ -231,6 +231,15 @@ describe('the controls', () => {
     ]);
   });
 
+  it('refund the lost last attempt of a task that is already due', async () => {
+    const planner = new Planner(NIGHTLY).advance(3 * HOUR);
+    const task = planner.tasks[0] as ScheduledTask;
+    for (let attempts = 0; attempts < 5; attempts++)
+      expect(planner.send('@claim', { ...task, attempts }, 0)).toBe(true);
+    await planner.scheduled.runNow(task.key);
+    expect(planner.tasks[0]).toMatchObject({ key: task.key, attempts: 4 });
+  });
+
   it('report a leader that does not know them', async () => {
     const answer = async () => ({ result: false });
     await expect(scheduledTasks({ execute: answer, query: answer }).hold()).rejects.toMatchObject({

@@ -10,6 +10,9 @@ import { type ServiceCall, serviceCall } from './codecs.ts';
 import type { Failure } from './failures.ts';
 import { type Repetitions, repetitionName, type ServiceTable } from './repetitions.ts';
 import { MAX_ERROR_LENGTH, maxUpdateBytes, newTask, type Task, type TaskRef, Tasks } from './tasks.ts';
+
+/** A command fails once this many leaders have stopped during its claim. */
+export const COMMAND_LIMITS = { maxAttempts: 5, timeoutMs: 0 };
 import type { ScheduledTask, ServiceContext, ServiceDefinition, TaskListOptions } from './types.ts';
 import type { WriteSet } from './write-set.ts';
 
@@ -137,7 +140,7 @@ export function controlTasks(
       if (task.nextAt === null) return updateTask(tasks, ['@retry', key], now) && 'done';
       if (tasks.openClaims(task) > 0 && runningActions().some(({ id }) => id === task.id)) return 'running';
       // A lost last attempt is refunded, because the task would otherwise fail without running.
-      const maxAttempts = table.actions.get(task.name)?.maxAttempts ?? Number.POSITIVE_INFINITY;
+      const { maxAttempts } = table.actions.get(task.name) ?? COMMAND_LIMITS;
       if (task.nextAt <= now && task.attempts < maxAttempts) return 'done';
       const attempts = Math.min(task.attempts, maxAttempts - 1);
       tasks.set({ ...task, attempts, dueAt: Math.min(task.dueAt, now), nextAt: now });

@@ -8,15 +8,13 @@ import { type ServiceCall, serviceCall } from './codecs.ts';
 import { type Failure, toFailure } from './failures.ts';
 import type { LimitedRuns } from './limited-runs.ts';
 import { Repetitions, type ServiceTable } from './repetitions.ts';
-import { encodeTaskCall, type TaskCall } from './task-calls.ts';
+import { COMMAND_LIMITS, encodeTaskCall, type TaskCall } from './task-calls.ts';
 import { MAX_ERROR_LENGTH, type PendingTask, type Task, type TaskRef, Tasks } from './tasks.ts';
 
 const MAX_FIRINGS = 256;
 /** Commands fire in the order of their times. After this long, other commands overtake the one that holds up its batch. */
 const MAX_BATCH_WAIT_MS = 1000;
 const MAX_RUNS_PER_ACTION = 16;
-/** A command fails once this many leaders have stopped during its claim. */
-const COMMAND_LIMITS = { maxAttempts: 5, timeoutMs: 0 };
 /** An action runs apart from other suspects once this many of its attempts in a row were lost with their leaders. */
 const MAX_LOST_ATTEMPTS = 2;
 /** The synchronous start of an action may load a large library, which a termination would leave half loaded for good. */
