@@ -176,7 +176,7 @@ export class ArchiveSource {
         : `cluster ${newer.cluster}`;
     this.#warn(
       `the archive has a newer log, up to ${showPoint(newer)}, but it cannot be restored, because it belongs to ${owner}, which has no checkpoint. ` +
-        `The selected history ends at ${showPoint(history.end)}, and may have been abandoned. If a data directory with the newer log is left, use smalti recover`,
+        `The selected history ends at ${showPoint(history.end)}. The newer log may be that of a copy, such as staging. Only if it has the data that you want, use smalti recover on a data directory that has it`,
     );
   }
 
@@ -352,7 +352,7 @@ async function defaultCluster(
     // After a restore, the configuration may still name the old cluster.
     const newest = (await listClusters(client, signal)).at(-1);
     if (newest === undefined || newest.cluster === cluster) return cluster;
-    const conflict = `the configuration names cluster ${cluster}, but cluster ${newest.cluster} has a newer backup (${formatTime(newest)})`;
+    const conflict = `the configuration names cluster ${cluster}, but cluster ${newest.cluster} has a newer backup (${formatTime(newest)}); that cluster may be a successor, or a copy such as staging`;
     if (!isChecked)
       throw new UsageError(
         '--cluster',
