@@ -778,6 +778,9 @@ describe('a store that only seems to work', () => {
     archive.put = () => Promise.reject(new SmaltiError('ARCHIVE_FAILED', 'access denied'));
     await expect(next.backUp()).rejects.toThrow('access denied');
     expect(next.uploader.listed?.newest?.index).toBe(1);
+    for (const key of archive.objects.keys()) if (key.includes('/packs/')) archive.objects.delete(key);
+    await expect(next.backUp()).rejects.toThrow('access denied');
+    expect(next.uploader.listed?.newest).toBe(null);
   });
 
   it('gets a warning if it refuses deletions, and still takes backups', async () => {

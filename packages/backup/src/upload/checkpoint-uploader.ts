@@ -291,8 +291,12 @@ export class CheckpointUploader {
 
   #noteListing(history: ListedHistory): void {
     const { generations, segments } = history.listing;
+    // A manifest that arrives after the deletion of its generation has no packs.
     const usable = generations.filter(
-      (each) => each.cold.size === 0 && each.generation !== this.#damagedGeneration?.generation,
+      (each) =>
+        each.packs.size > 0 &&
+        each.cold.size === 0 &&
+        each.generation !== this.#damagedGeneration?.generation,
     );
     const own = usable.flatMap(({ checkpoints }) => checkpoints.filter((each) => history.has(each)));
     this.listed = {
