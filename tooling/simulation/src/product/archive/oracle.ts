@@ -52,6 +52,7 @@ export class ArchiveOracle {
   readonly #keptPoints = new Set<TruePoint>();
   /** The keys of the stored manifests that arrived while their generation was the highest. */
   readonly #timelyManifests = new Set<string>();
+  readonly #deletedGenerations = new Set<string>();
   #cluster = '' as ClusterId;
   #firstIndex = Number.POSITIVE_INFINITY;
 
@@ -77,13 +78,18 @@ export class ArchiveOracle {
     this.#tips.set(log, this.#tips.get(log) ?? null);
     // Retention lists the archive after the upload of a checkpoint, so it must see every object that was stored before.
     let visibleTips = new Map(this.#tips);
+    let visibleManifests: readonly string[] = [];
     connection.put = (key, bytes) => {
       this.#notePut(log, key);
-      if (MANIFEST_KEY_PATTERN.test(key)) visibleTips = new Map(this.#tips);
+      if (MANIFEST_KEY_PATTERN.test(key)) {
+        visibleTips = new Map(this.#tips);
+        visibleManifests = [...archive.objects.keys()].filter((each) => MANIFEST_KEY_PATTERN.test(each));
+      }
       return put(key, bytes);
     };
     connection.delete = (key) => {
       this.#checkDeletion(log, key, visibleTips);
+      this.#checkChunkDeletion(log, key, visibleManifests);
       return remove(key);
     };
     return connection;
@@ -96,11 +102,12 @@ export class ArchiveOracle {
   }
 
   /**
-   * Returns false if the manifest arrived after a higher generation had begun. Its writer then reports no backup, but repeats the upload in
-   * that generation.
+   * Returns false if the manifest arrived after a higher generation had begun, and too late to prevent the deletion of its own. Its writer
+   * reports no backup, but repeats the upload in the higher generation.
    */
   isBackup({ generation, root }: ArchivedCheckpoint): boolean {
-    return this.#timelyManifestsOf(generation).some((key) => key.includes(root));
+    if (!this.#deletedGenerations.has(generation)) return true;
+    return [...this.#timelyManifests].some((key) => key.includes(`/${generation}/`) && key.includes(root));
   }
 
   /** Demands that every later audit still offers these states. */
@@ -117,10 +124,6 @@ export class ArchiveOracle {
         world.fail('backups-restore', error.message);
         return new Promise(() => {});
       });
-  }
-
-  #timelyManifestsOf(generation: string): string[] {
-    return [...this.#timelyManifests].filter((key) => key.includes(`/${generation}/`));
   }
 
   #notePut(log: TrueLog, key: string): void {
@@ -157,12 +160,6 @@ export class ArchiveOracle {
     const fail = (text: string) => world.fail('backups-restore', `the ${log.name} deletes ${text}: ${key}`);
     const object = this.#objects.get(key);
     if (/^v1\/|\/segments-1\//.test(key) && visibleTips.get(log) != null) fail('a backup of the old layout');
-    const [, , generation, kind] = GENERATION_KEY_PATTERN.exec(key) ?? [];
-    if (generation !== undefined && kind !== 'manifests') {
-      world.count('deleted pack or index');
-      if (this.#timelyManifestsOf(generation).length > 0)
-        fail('chunks of a generation that has a checkpoint');
-    }
     if (object === undefined) return;
     world.count(object.first === undefined ? 'deleted checkpoint' : 'deleted segment');
     if (!log.contains(object.last)) fail('a state that it never had');
@@ -170,6 +167,21 @@ export class ArchiveOracle {
       const isVisible = other === log.original || (tip !== null && !log.contains(tip));
       if (isVisible && other.contains(object.last)) fail(`a state that it shares with the ${other.name}`);
     }
+  }
+
+  /** Only a late manifest that the deleting process cannot have listed may lose its chunks. */
+  #checkChunkDeletion(log: TrueLog, key: string, visibleManifests: readonly string[]): void {
+    const world = this.#world;
+    const [, , generation, kind] = GENERATION_KEY_PATTERN.exec(key) ?? [];
+    if (generation === undefined || kind === 'manifests') return;
+    world.count('deleted pack or index');
+    const isLeft = (each: string) => each.includes(`/${generation}/`) && world.archive.objects.has(each);
+    if ([...this.#timelyManifests, ...visibleManifests].some(isLeft))
+      world.fail(
+        'backups-restore',
+        `the ${log.name} deletes chunks of a generation that has a checkpoint: ${key}`,
+      );
+    this.#deletedGenerations.add(generation);
   }
 
   async #audit(): Promise<AuditedHistory[]> {
