@@ -81,7 +81,11 @@ it('two pages book while the leader is killed', needs('linux', 'chromium'), asyn
   // The leader is frozen first, so that it dies with the calls in flight. Both customers also ask for the same seat.
   const leader = Number(example.matches(/leader as process (\d+)/g).at(-1));
   process.kill(leader, 'SIGSTOP');
-  const clicks = "for (const id of ['book', 'C1']) document.getElementById(id).click()";
+  // The two calls take effect in order, but may settle in either order, so the page records all its messages.
+  const clicks = `window.messages = [];
+    new MutationObserver((changes) => messages.push(...changes.map(({ addedNodes }) => addedNodes[0].data)))
+      .observe(document.getElementById('message'), { childList: true });
+    for (const id of ['book', 'C1']) document.getElementById(id).click()`;
   await Promise.all([ada, grace].map(({ page }) => page.evaluate(clicks))).finally(() =>
     process.kill(leader, 'SIGKILL'),
   );
@@ -92,11 +96,12 @@ it('two pages book while the leader is killed', needs('linux', 'chromium'), asyn
   await winner.button('C1 held').waitFor();
   await loser.button('C1 taken').waitFor();
   await expect
-    .poll(() => loser.page.locator('#message').textContent(), { timeout: TIMEOUT_MS })
-    .toBe('Seat C1 is taken.');
+    .poll(() => loser.page.evaluate('messages.toSorted()'), { timeout: TIMEOUT_MS })
+    .toEqual(['Seat C1 is taken.', expect.stringContaining('Your booking code')]);
 
   await loser.button('D1 free').click();
   await loser.button('D1 held').waitFor();
+  await loser.page.getByText('Book D1 within').waitFor();
   await loser.button('Book held seats').click();
   const code = (await loser.page.getByText('Your booking code').textContent())?.match(/is (\S+)\./)?.[1];
   for (const { page } of [winner, loser]) expect(await axeViolations(page)).toEqual([]);
