@@ -27,9 +27,7 @@ export interface AutoSyncOptions {
  *
  * @example
  * ```ts
- * import { autoSync } from '@smalti/auto-sync';
- * import { logReplay } from '@smalti/log-replay';
- * import { snapshotSync } from '@smalti/snapshot-sync';
+ * import { autoSync, logReplay, snapshotSync } from 'smalti/toolkit';
  *
  * export const sync = [autoSync([logReplay(), snapshotSync()])];
  * ```

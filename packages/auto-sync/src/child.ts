@@ -12,7 +12,10 @@ export interface ChildMessage {
   readonly message: unknown;
 }
 
-/** Returns the result of a child's method. @throws PluginMismatch if it is a promise. */
+/**
+ * Returns the result of a child's method.
+ * @throws PluginMismatch if it is a promise.
+ */
 export function requireSync<T>(strategy: AnyStrategy | undefined, method: string, result: T): T {
   return isThenable(result) ? synchronous(result, `${method} of ${strategy?.name}`) : result;
 }

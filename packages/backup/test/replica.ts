@@ -154,7 +154,10 @@ export class Replica implements CommittedLog {
     return index;
   }
 
-  /** Uploads the last checkpoint and the log. @param indexes those of the compacted entries that the node remembers. */
+  /**
+   * Uploads the last checkpoint and the log.
+   * @param indexes those of the compacted entries that the node remembers.
+   */
   async upload(indexes: readonly number[] = []): Promise<void> {
     const remembered = indexes.map((index) => ({ index, time: (this.entries[index - 1] as Entry).stamp }));
     const { manifest, chunks } = this.checkpoints.at(-1) as Checkpoint;

@@ -81,7 +81,10 @@ export const KINDS: Readonly<Record<PluginKind, KindFacts>> = {
 
 export const kinds = Object.keys(KINDS) as readonly PluginKind[];
 
-/** Parses a kind leniently: `State sync`, `state_sync` or a unique prefix. @throws Error if no kind or several kinds match. */
+/**
+ * Parses a kind leniently: `State sync`, `state_sync` or a unique prefix.
+ * @throws Error if no kind or several kinds match.
+ */
 export function parseKind(answer: string): PluginKind {
   const normalized = answer
     .trim()

@@ -14,7 +14,7 @@ import { type LogReplayOptions, resolveSettings } from './options.ts';
  *
  * @example
  * ```ts
- * import { logReplay } from '@smalti/log-replay';
+ * import { logReplay } from 'smalti/toolkit';
  *
  * export const sync = [logReplay({ batchEntries: 500 })];
  * ```

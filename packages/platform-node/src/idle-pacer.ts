@@ -55,8 +55,8 @@ export class IdlePacer implements Pacer {
   }
 
   /**
-   * Sets the minimum share of the event loop that background work gets, even in a busy process. @throws SmaltiError `BAD_OPTION` unless
-   * 0 < share <= 1.
+   * Sets the minimum share of the event loop that background work gets, even in a busy process.
+   * @throws SmaltiError `BAD_OPTION` unless 0 < share <= 1.
    */
   setMinShare(share: number): void {
     if (!(share > 0 && share <= 1)) {

@@ -317,7 +317,10 @@ export class Node implements SmaltiNode {
     return facade;
   }
 
-  /** Reads the store's other logs before a new one is created. @throws SmaltiError `STORAGE_FOREIGN`. */
+  /**
+   * Reads the store's other logs before a new one is created.
+   * @throws SmaltiError `STORAGE_FOREIGN`.
+   */
   async #checkOtherLogs(join: GroupNames, slot: GroupId): Promise<void> {
     await this.#storedClusters.scan((id) => this.#groups.has(id));
     const other = refuseLogUnderOtherId(join, slot, {

@@ -17,7 +17,7 @@ import { SnapshotSyncSession } from './session.ts';
  *
  * @example
  * ```ts
- * import { snapshotSync } from '@smalti/snapshot-sync';
+ * import { snapshotSync } from 'smalti/toolkit';
  *
  * export const sync = [snapshotSync({ servedBytesPerSecond: 16 * 1024 * 1024 })];
  * ```

@@ -168,7 +168,10 @@ function* readPack(
   return { intact, hasUnlisted };
 }
 
-/** Reads a range, with zeros in place of unreadable blocks. @throws DiskError if a whole scan window in a row is unreadable. */
+/**
+ * Reads a range, with zeros in place of unreadable blocks.
+ * @throws DiskError if a whole scan window in a row is unreadable.
+ */
 function* salvageRead(pack: Pack, from: number, length: number): Steps<Uint8Array> {
   try {
     return yield* read(pack.file, from, length);

@@ -13,7 +13,10 @@ export interface S3Credentials {
 /** Provides the access key for each request. */
 export interface CredentialSource {
   get(): Promise<S3Credentials>;
-  /** Loads the code that `get` needs, without sending a request. @throws SmaltiError `BAD_OPTION`. */
+  /**
+   * Loads the code that `get` needs, without sending a request.
+   * @throws SmaltiError `BAD_OPTION`.
+   */
   load?(): Promise<unknown>;
   /** Called when the server has rejected the key as expired. A source whose key never changes omits it. */
   expire?(): void;

@@ -141,7 +141,10 @@ export class LogTables {
     } catch {}
   }
 
-  /** Returns true if the database is empty. @throws SmaltiError if it belongs to another program or has another format version. */
+  /**
+   * Returns true if the database is empty.
+   * @throws SmaltiError if it belongs to another program or has another format version.
+   */
   #isNew(file: string): boolean {
     const [application, version, tables] = [
       this.#queryValue('PRAGMA application_id'),

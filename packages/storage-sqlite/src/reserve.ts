@@ -15,7 +15,10 @@ export class DiskReserve {
     this.#path = file;
   }
 
-  /** Reserves the space, unless it is already reserved. @throws Error `ENOSPC`. */
+  /**
+   * Reserves the space, unless it is already reserved.
+   * @throws Error `ENOSPC`.
+   */
   acquire(): void {
     if (this.#bytes() === RESERVE_BYTES) return;
     try {

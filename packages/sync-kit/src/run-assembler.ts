@@ -18,8 +18,7 @@ interface BufferedRun<Item> extends Run<Item> {
 
 /**
  * A reorder buffer with a byte limit, for runs (sequences of consecutive items) that arrive in any order. Buffered runs start at or after
- * `next` and never overlap. Items at
- * the same position are assumed to be equal, so the caller must verify them first.
+ * `next` and never overlap. Items at the same position are assumed to be equal, so the caller must verify them first.
  *
  * The limit counts buffered items, and items taken but not yet released. To guarantee progress, one item at `next` may exceed the limit if
  * no other item counts towards the limit.

@@ -44,8 +44,7 @@ export interface MemoryHubOptions extends MemoryPorts {
 export interface Hub {
   /**
    * Creates the transport for the node at `address`, which is any text without spaces (with a `medium`, it must be the node's name in that
-   * network model).
-   * `ports` and `limits` apply to this node only, for example the ports of a simulated process.
+   * network model). `ports` and `limits` apply to this node only, for example the ports of a simulated process.
    *
    * @throws SmaltiError `ADDRESS_IN_USE` if another transport has that address.
    */

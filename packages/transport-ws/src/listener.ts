@@ -88,7 +88,8 @@ export class Listener {
   }
 
   /**
-   * Uses a new certificate for incoming connections. @throws SmaltiError `BAD_OPTION` if the new certificate is unusable; the old one
+   * Uses a new certificate for incoming connections.
+   * @throws SmaltiError `BAD_OPTION` if the new certificate is unusable; the old one
    * then stays in use.
    */
   renewCertificate(certificate: WsCertificate): void {

@@ -241,8 +241,7 @@ class WebSocketTransport implements WsTransport, LinkOwner {
  *
  * @example
  * ```ts
- * import { nodePlatform } from '@smalti/platform-node';
- * import { wsTransport } from '@smalti/transport-ws';
+ * import { nodePlatform, wsTransport } from 'smalti/toolkit';
  *
  * const transport = await wsTransport({ ...nodePlatform(), listen: '127.0.0.1:9001' });
  * ```

@@ -53,8 +53,8 @@ export function decodeMessage(bytes: Uint8Array): { readonly cluster: number; re
 }
 
 /**
- * Decodes a message into its raw schema fields, and also returns the name of the field that holds the body. @throws DecodeError as
- * {@link decodeMessage} does.
+ * Decodes a message into its raw schema fields, and also returns the name of the field that holds the body.
+ * @throws DecodeError as {@link decodeMessage} does.
  */
 export function decodeFields(bytes: Uint8Array): { readonly message: Decoded; readonly field: Field } {
   let message: Decoded;

@@ -119,7 +119,10 @@ export function generationNumber({ generation }: Pick<GenerationName, 'generatio
   return Number.parseInt(generation, 10);
 }
 
-/** Returns an empty generation that sorts after `highest`. @param suffix 8 random hex digits. */
+/**
+ * Returns an empty generation that sorts after `highest`.
+ * @param suffix 8 random hex digits.
+ */
 export function nextGeneration(
   layout: Layout,
   cluster: ClusterId,

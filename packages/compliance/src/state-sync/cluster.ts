@@ -250,7 +250,10 @@ export class SyncCluster {
     );
   }
 
-  /** Runs until the condition holds. @throws ComplianceError if it does not hold within `limitMs` of virtual time. */
+  /**
+   * Runs until the condition holds.
+   * @throws ComplianceError if it does not hold within `limitMs` of virtual time.
+   */
   async until(what: string, holds: () => boolean, limitMs = 20_000): Promise<void> {
     const end = this.sim.now + limitMs;
     while (!holds()) {

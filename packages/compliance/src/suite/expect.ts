@@ -10,13 +10,19 @@ export function check(condition: boolean, message: string): asserts condition {
   if (!condition) throw new ComplianceError(message);
 }
 
-/** Compares by value, as JSON. @throws ComplianceError if they differ. */
+/**
+ * Compares by value, as JSON.
+ * @throws ComplianceError if they differ.
+ */
 export function same(actual: unknown, expected: unknown, what: string): void {
   const [is, shouldBe] = [formatValue(actual), formatValue(expected)];
   check(is === shouldBe, `${what} is ${is}, but should be ${shouldBe}`);
 }
 
-/** Asserts that `work` fails with `code`. @throws ComplianceError if it does not. */
+/**
+ * Asserts that `work` fails with `code`.
+ * @throws ComplianceError if it does not.
+ */
 export async function failsWith(work: Promise<unknown>, code: ErrorCode, what: string): Promise<SmaltiError> {
   try {
     await work;

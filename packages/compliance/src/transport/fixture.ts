@@ -82,20 +82,29 @@ export class TransportFixture {
     return [a, b];
   }
 
-  /** Breaks every connection. @throws ComplianceError if `break` is not declared. */
+  /**
+   * Breaks every connection.
+   * @throws ComplianceError if `break` is not declared.
+   */
   breakLinks(): void {
     this.#requireAbility('break');
     this.harness.breakLinks();
   }
 
-  /** Stops a node abruptly. @throws ComplianceError if `kill` is not declared. */
+  /**
+   * Stops a node abruptly.
+   * @throws ComplianceError if `kill` is not declared.
+   */
   async kill(name: string): Promise<void> {
     this.#requireAbility('kill');
     this.#transports.delete(name);
     await this.harness.drive(this.harness.kill(name));
   }
 
-  /** Waits until the condition holds, checking it after each event. @throws ComplianceError on timeout. */
+  /**
+   * Waits until the condition holds, checking it after each event.
+   * @throws ComplianceError on timeout.
+   */
   async until(what: string, holds: () => boolean, deadlineMs: number = DEADLINE_MS): Promise<void> {
     const wait = new Promise<void>((resolve, reject) => {
       const end = (settle: () => void): void => {

@@ -97,7 +97,10 @@ export class Member implements BondEvents {
     return this.group.bonds.map(({ peer }) => peer.id as string).sort();
   }
 
-  /** Returns the bond (peer connection) with a node. @throws ComplianceError if there is none. */
+  /**
+   * Returns the bond (peer connection) with a node.
+   * @throws ComplianceError if there is none.
+   */
   bond(name: string): Bond {
     const bond = this.group.bonds.find(({ peer }) => peer.id === name);
     check(bond !== undefined, `${this.name} should have a bond with ${name}`);

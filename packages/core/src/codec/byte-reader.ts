@@ -86,7 +86,10 @@ export class ByteReader {
     return this.#bytes.subarray(at, at + length);
   }
 
-  /** Reads length-prefixed bytes and returns a view, not a copy. @throws DecodeError if the length exceeds `limit`. */
+  /**
+   * Reads length-prefixed bytes and returns a view, not a copy.
+   * @throws DecodeError if the length exceeds `limit`.
+   */
   bytes(limit: number = Number.MAX_SAFE_INTEGER): Uint8Array {
     const start = this.#offset;
     const length = this.varint();
@@ -105,7 +108,10 @@ export class ByteReader {
     }
   }
 
-  /** Asserts that all bytes were read. @throws DecodeError otherwise. */
+  /**
+   * Asserts that all bytes were read.
+   * @throws DecodeError otherwise.
+   */
   end(): void {
     if (this.remaining > 0) throw new DecodeError(`${this.remaining} trailing bytes`, this.#offset);
   }
@@ -126,7 +132,10 @@ export class ByteReader {
   }
 }
 
-/** Reads 8 bytes, little-endian. @throws DecodeError if the value is beyond 2^53 - 1. */
+/**
+ * Reads 8 bytes, little-endian.
+ * @throws DecodeError if the value is beyond 2^53 - 1.
+ */
 export function readSafeInteger(view: DataView, at: number): number {
   const high = view.getUint32(at + 4, true);
   const low = view.getUint32(at, true);

@@ -43,7 +43,10 @@ export class ByteWriter {
     return this;
   }
 
-  /** Writes a non-negative safe integer as 8 bytes. @throws RangeError for any other value. */
+  /**
+   * Writes a non-negative safe integer as 8 bytes.
+   * @throws RangeError for any other value.
+   */
   u64(value: number): this {
     this.#ensureCapacity(8);
     writeSafeInteger(this.#view, this.#offset, value);
@@ -51,7 +54,10 @@ export class ByteWriter {
     return this;
   }
 
-  /** Writes a non-negative safe integer in 1 to 8 bytes, 7 bits each, lowest first. @throws RangeError for any other value. */
+  /**
+   * Writes a non-negative safe integer in 1 to 8 bytes, 7 bits each, lowest first.
+   * @throws RangeError for any other value.
+   */
   varint(value: number): this {
     if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`not a safe integer: ${value}`);
     this.#ensureCapacity(8);
@@ -146,7 +152,10 @@ export class ByteWriter {
   }
 }
 
-/** Writes a non-negative safe integer as 8 bytes, little-endian. @throws RangeError for any other value. */
+/**
+ * Writes a non-negative safe integer as 8 bytes, little-endian.
+ * @throws RangeError for any other value.
+ */
 export function writeSafeInteger(view: DataView, at: number, value: number): void {
   if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`not a safe integer: ${value}`);
   view.setUint32(at, value >>> 0, true);

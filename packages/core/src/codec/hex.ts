@@ -23,7 +23,10 @@ export function toHex(bytes: Uint8Array): string {
 /** The digit value of each character code up to `f`, or -1 if it is not a digit. */
 const DIGIT_VALUES = Int8Array.from({ length: 103 }, (_, code) => DIGITS.indexOf(String.fromCharCode(code)));
 
-/** The bytes of lower-case hex. @throws RangeError if it is not an even number of lower-case hex digits. */
+/**
+ * The bytes of lower-case hex.
+ * @throws RangeError if it is not an even number of lower-case hex digits.
+ */
 export function fromHex(text: string): Uint8Array {
   if (text.length % 2 !== 0) throw new RangeError('not lower-case hex');
   const bytes = new Uint8Array(text.length / 2);

@@ -100,8 +100,7 @@ export interface TicketValidator {
    * Resolves with the claims of a ticket that is authentic and has not expired. Calls may overlap, and a ticket may be presented many times.
    *
    * Rejects with a `SmaltiError` of code `DENIED` if the ticket is invalid. The holder receives the error's message, which must not contain
-   * the ticket.
-   * Any other rejection means that the ticket could not be checked, and the client tries again.
+   * the ticket. Any other rejection means that the ticket could not be checked, and the client tries again.
    *
    * A result of the wrong shape denies the ticket.
    *

@@ -19,7 +19,10 @@ export function invariant(condition: unknown, message: string): asserts conditio
   if (!condition) violated(message);
 }
 
-/** Reports a violated invariant. @throws InvariantError always. */
+/**
+ * Reports a violated invariant.
+ * @throws InvariantError always.
+ */
 export function violated(message: string): never {
   throw new InvariantError(`invariant violated: ${message}`);
 }

@@ -35,7 +35,10 @@ export function toTerm(value: number): Term {
   return value as Term;
 }
 
-/** Creates a cursor. @throws RangeError unless both numbers are non-negative safe integers. */
+/**
+ * Creates a cursor.
+ * @throws RangeError unless both numbers are non-negative safe integers.
+ */
 export function cursor(term: number, index: number): Cursor {
   return { term: toTerm(term), index: toIndex(index) };
 }

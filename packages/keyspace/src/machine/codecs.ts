@@ -83,7 +83,10 @@ function readLimits(reader: Latin1Reader): KvLimits {
   return { work, allowance, spent, spare };
 }
 
-/** Reads a command without limits. @param bytes is the reader's input. */
+/**
+ * Reads a command without limits.
+ * @param bytes is the reader's input.
+ */
 function readCommand(reader: Latin1Reader, bytes: Uint8Array): KvCommand {
   const at = bytes.length - reader.remaining;
   const number = bytes[at] ?? 0;

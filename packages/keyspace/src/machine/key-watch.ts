@@ -90,7 +90,10 @@ export class KeyWatch {
     return condition;
   }
 
-  /** Returns conditions that detect every later write. @param results are the results of the {@link guards} commands. */
+  /**
+   * Returns conditions that detect every later write.
+   * @param results are the results of the {@link guards} commands.
+   */
   guardedConditions(results: readonly KvResult[]): readonly KvCondition[] {
     const guarded = this.guards.flatMap(({ keys, db }, at) => guardConditions(keys, results[at] ?? NONE, db));
     return [...this.conditions.filter(hasRevision), ...guarded];
@@ -103,8 +106,8 @@ export class KeyWatch {
 }
 
 /**
- * Returns transaction conditions that hold while the guards still exist. @param result is the result of a `guard` command for these
- * keys.
+ * Returns transaction conditions that hold while the guards still exist.
+ * @param result is the result of a `guard` command for these keys.
  */
 export function guardConditions(keys: readonly string[], result: KvResult, db = 0): KvCondition[] {
   const tokens = result.kind === 'values' ? result.values : [];

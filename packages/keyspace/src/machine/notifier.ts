@@ -98,8 +98,8 @@ export class Notifier {
   }
 
   /**
-   * Publishes the events of the log entry that was just applied. @param isNew is false if this node has applied the entry before. Its
-   * events are then dropped.
+   * Publishes the events of the log entry that was just applied.
+   * @param isNew is false if this node has applied the entry before. Its events are then dropped.
    */
   flush(isNew: boolean): void {
     if (this.#events.length === 0) return;
@@ -113,7 +113,10 @@ export class Notifier {
     this.#sink.flushed?.();
   }
 
-  /** Must be called after a snapshot was installed. @param appliedIndex is the newest entry that this node has ever applied. */
+  /**
+   * Must be called after a snapshot was installed.
+   * @param appliedIndex is the newest entry that this node has ever applied.
+   */
   onSnapshotInstalled(appliedIndex: number): void {
     const wasActive = this.#flags !== null && this.#flags !== '';
     this.#flags = null;

@@ -210,13 +210,19 @@ export function readOpcode(bytes: Uint8Array, at = 0): number {
   return bytes[bytes[at] === DATABASE_OPCODE ? at + 2 : at] ?? 0;
 }
 
-/** Returns the length of the encoded operation. @throws RangeError if a value cannot be encoded. */
+/**
+ * Returns the length of the encoded operation.
+ * @throws RangeError if a value cannot be encoded.
+ */
 export function operationBytes(sent: { readonly op: string } & InDatabase): number {
   const prefix = sent.db === undefined || sent.db === 0 ? 0 : 1 + otherDatabaseField.bytes(sent.db);
   return prefix + 1 + rowOf(sent.op).codec.bytes(sent);
 }
 
-/** Encodes the opcode, and then the fields. @throws RangeError if a value cannot be encoded. */
+/**
+ * Encodes the opcode, and then the fields.
+ * @throws RangeError if a value cannot be encoded.
+ */
 export function encodeOperation(sent: { readonly op: string } & InDatabase): Uint8Array {
   const writer = new Latin1Writer(operationBytes(sent));
   writeOperation(writer, sent);

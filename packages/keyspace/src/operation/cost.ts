@@ -74,7 +74,10 @@ export function plusWork(cost: Cost, work: number): Cost {
   return { ...cost, work: cost.work + work };
 }
 
-/** Returns the cost of returning the items. It stops counting above `maxWork`. @param workEach is added for each item. */
+/**
+ * Returns the cost of returning the items. It stops counting above `maxWork`.
+ * @param workEach is added for each item.
+ */
 export function answerCost(items: Steps<string | KvScored | null>, maxWork: number, workEach = 0): Cost {
   let [work, answerBytes] = [0, 0];
   for (const item of items) {
@@ -91,7 +94,10 @@ export function itemsCost(count: number): Cost {
   return { work: count * ANSWER_WORK, answerBytes: count * TEMP_BYTES_PER_ITEM };
 }
 
-/** Returns the cost of choosing and returning members at random. @param count is negative to allow repetitions. */
+/**
+ * Returns the cost of choosing and returning members at random.
+ * @param count is negative to allow repetitions.
+ */
 export function sampleCost(found: Content, count: number): Cost {
   const chosen = count < 0 ? -count : Math.min(count, found.size);
   const { size } = found.stored;

@@ -16,7 +16,10 @@ export interface DataType {
   readonly since: number;
   /** Encodes an entry as a checkpoint item whose key is `prefix` followed by the member. */
   encode(prefix: string, member: string, item: KvItem): SnapshotItem;
-  /** Decodes the value of an entry's checkpoint item. @throws DecodeError */
+  /**
+   * Decodes the value of an entry's checkpoint item.
+   * @throws DecodeError
+   */
   load(member: string, item: ItemCursor): KvItem;
   /** Estimates the memory of `count` entries in a tree, whose members and values total `bytes`. */
   size(count: number, bytes: number): number;

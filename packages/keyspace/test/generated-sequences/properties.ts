@@ -311,7 +311,10 @@ function assertSameState(first: StoredState, second: StoredState): void {
   assert.deepEqual(idsOf(first.differences(second)), []);
 }
 
-/** Returns the machine's state without the data that has expired by the entry's time. @param stored is its state with that data. */
+/**
+ * Returns the machine's state without the data that has expired by the entry's time.
+ * @param stored is its state with that data.
+ */
 function liveState(machine: KvMachine, { context }: Entry, stored?: StoredState): StoredState {
   const hasExpired = (machine.nextDeadline() ?? Number.POSITIVE_INFINITY) <= context.time;
   if (!hasExpired && machine.time === context.time) return stored ?? new StoredState(machine);

@@ -51,7 +51,10 @@ export class DescriptorPool {
     return descriptor;
   }
 
-  /** Returns a descriptor that is valid until the next call of the pool. @throws Error if the file cannot be opened. */
+  /**
+   * Returns a descriptor that is valid until the next call of the pool.
+   * @throws Error if the file cannot be opened.
+   */
   acquireNow(file: ParkedFile): number {
     if (file.descriptor === null) this.#makeRoom();
     for (;;) {

@@ -37,7 +37,10 @@ export function resolveTiming(given: Partial<Timing> = {}): Timing {
   return { ...timing, commitDelayMs };
 }
 
-/** Returns the duration of a leader lease in milliseconds, or 0 if leases are off. @throws SmaltiError `BAD_OPTION`. */
+/**
+ * Returns the duration of a leader lease in milliseconds, or 0 if leases are off.
+ * @throws SmaltiError `BAD_OPTION`.
+ */
 export function resolveLeaseMs(reads: ReadOptions = {}, timing: Timing): number {
   if (reads.lease === undefined) return 0;
   const { maxDriftRatio = 0.1 } = reads.lease;

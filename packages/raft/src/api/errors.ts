@@ -106,7 +106,10 @@ export function offlineError(why: SmaltiError | null): GroupError {
   return errorWithCause('OFFLINE', text, 'not-applied', why);
 }
 
-/** A strong read has timed out. @param awaited completes "waiting for". */
+/**
+ * A strong read has timed out.
+ * @param awaited completes "waiting for".
+ */
 export function readTimedOut(awaited: string, why: SmaltiError | null): GroupError {
   const text = `timed out waiting for ${awaited}; try again${why === null ? '' : `; ${why.message}`}`;
   const details = { reason: 'unanswered' };
@@ -331,7 +334,10 @@ export function handleClosedError(): GroupError {
   return callError('GROUP_CLOSED', 'the handle was closed', 'not-applied');
 }
 
-/** This node has been removed from the group. @param isRequested true if this node has asked for that. */
+/**
+ * This node has been removed from the group.
+ * @param isRequested true if this node has asked for that.
+ */
 export function removedError(at: Index, isRequested: boolean): GroupError {
   const text = `this node was removed from the group by entry ${at}: to rejoin, it needs an empty directory and the join option`;
   return new GroupError('REMOVED', text, { outcome: 'none', retryable: false, details: { isRequested } });

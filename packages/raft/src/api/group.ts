@@ -163,8 +163,8 @@ export interface JoinOptions<Command, Query, Result> {
   readonly ticket?: string;
   /**
    * Authorizes joins. While this node leads, it grants a non-member's request to add members only if this callback resolves. If the callback rejects,
-   * the requester receives the error message and keeps asking. A result of false
-   * refuses the request too. Members are never checked again, and may add any node. Default: no check.
+   * the requester receives the error message and keeps asking. A result of false refuses the request too. Members are never checked
+   * again, and may add any node. Default: no check.
    *
    * @param ticket the requester's option `ticket`, or an empty string.
    */
@@ -206,8 +206,7 @@ export interface JoinOptions<Command, Query, Result> {
   /**
    * Lets a restarted node campaign without waiting for an election timeout. This applies if its log lists it as the only member, and it has
    * no other `peers` and no `join`. Set this option only if no peer can reach the node, or if the store is known not to be an old copy: a
-   * copy may predate members that
-   * joined later, and the node would then commit a diverging history. Default false.
+   * copy may predate members that joined later, and the node would then commit a diverging history. Default false.
    */
   readonly leadAloneAtOnce?: boolean;
   /**
@@ -375,7 +374,7 @@ export interface GroupHandle<Command, Query, Result> extends AsyncDisposable {
    *
    * @example
    * ```ts
-   * import type { GroupHandle } from '@smalti/raft';
+   * import type { GroupHandle } from 'smalti/types';
    *
    * declare const handle: GroupHandle<string, string, string>;
    * const { result, at } = await handle.execute('set a 1', { timeoutMs: 2_000 });
@@ -413,7 +412,7 @@ export interface GroupHandle<Command, Query, Result> extends AsyncDisposable {
    *
    * @example
    * ```ts
-   * import type { GroupHandle } from '@smalti/raft';
+   * import type { GroupHandle } from 'smalti/types';
    *
    * declare const handle: GroupHandle<string, string, string>;
    * const linearizable = await handle.query('get a');
@@ -517,9 +516,9 @@ export interface Group<Command, Query, Result> extends GroupHandle<Command, Quer
   closeSession?(session: ClientSessionId): void;
   /**
    * Makes all replicas permanently skip the command at `index`, after the state machine of every replica has failed on it. The state does
-   * not change, and the
-   * command's client gets `COMMAND_SKIPPED`. Call this on the leader. It resolves when the skip entry is committed, or immediately if the
-   * command is already skipped. A failed node continues once it restarts or rejoins with a new state machine instance.
+   * not change, and the command's client gets `COMMAND_SKIPPED`. Call this on the leader. It resolves when the skip entry is committed,
+   * or immediately if the command is already skipped. A failed node continues once it restarts or rejoins with a new state machine
+   * instance.
    *
    * If it rejects with `SKIP_REFUSED`, nothing is skipped, and `details.reason` is one of:
    *

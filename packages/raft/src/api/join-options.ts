@@ -117,7 +117,10 @@ export function parsePeers(peers: Readonly<Record<string, string>>): Map<PeerId,
   return named;
 }
 
-/** Returns the validated addresses of the `join` option. @throws SmaltiError `BAD_OPTION`. */
+/**
+ * Returns the validated addresses of the `join` option.
+ * @throws SmaltiError `BAD_OPTION`.
+ */
 export function parseJoinAddresses<C, Q, R>(
   join: Pick<JoinOptions<C, Q, R>, 'join' | 'bootstrap' | 'preference'>,
 ): readonly string[] {

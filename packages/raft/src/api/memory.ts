@@ -19,7 +19,7 @@ export interface MemoryUse {
  * @example
  * ```ts
  * import { getHeapStatistics } from 'node:v8';
- * import type { Group } from '@smalti/raft';
+ * import type { Group } from 'smalti/toolkit';
  *
  * export async function put(group: Group<string, void, void>, line: string): Promise<void> {
  *   const { used_heap_size: used, heap_size_limit: heapLimit } = getHeapStatistics();

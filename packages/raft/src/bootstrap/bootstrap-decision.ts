@@ -29,9 +29,8 @@ export type BootstrapDecision =
 
 /**
  * Selects the single node that bootstraps, even if all were started with the same flags. Every peer that the selected node lists must be
- * connected and
- * uninitialized. If exactly one node has `bootstrap`, that node is selected, whatever the others list. If several nodes or none have that
- * option, the nodes must list the same ids, and the lowest id is selected.
+ * connected and uninitialized. If exactly one node has `bootstrap`, that node is selected, whatever the others list. If several nodes
+ * or none have that option, the nodes must list the same ids, and the lowest id is selected.
  *
  * No agreement protocol is needed. The genesis entry names each member's incarnation, and a node belongs to only one cluster. If changing
  * flags produce two genesis entries for the same nodes, at most one gets a quorum.

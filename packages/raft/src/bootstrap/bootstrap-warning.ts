@@ -26,7 +26,10 @@ export class BootstrapWarning {
     });
   }
 
-  /** Called when this node belongs to a cluster. @param isNew true if this node is one of its initial members. */
+  /**
+   * Called when this node belongs to a cluster.
+   * @param isNew true if this node is one of its initial members.
+   */
   onBootstrapped(cluster: ClusterId, isNew: boolean): void {
     this.#stage = 'over';
     if (!isNew) return;

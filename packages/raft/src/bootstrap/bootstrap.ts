@@ -63,7 +63,10 @@ export interface BootstrapDeps {
   onBootstrapped(genesisEntry: GenesisEntry): void;
 }
 
-/** Decodes and verifies a genesis entry. @throws DecodeError if the bytes are not one. */
+/**
+ * Decodes and verifies a genesis entry.
+ * @throws DecodeError if the bytes are not one.
+ */
 export function openGenesisEntry(bytes: Uint8Array, hasher: Hasher): GenesisEntry {
   const [entry, ...more] = readFrames(bytes);
   if (
@@ -309,7 +312,10 @@ function alreadyBootstrappedError(self: PeerId, peer: PeerId, cluster: ClusterId
   return new SmaltiError('ALREADY_BORN', text, { details: { peer, cluster } });
 }
 
-/** Returns the genesis entry of the log. @throws SmaltiError `STORAGE_CORRUPT` if the log does not hold it. */
+/**
+ * Returns the genesis entry of the log.
+ * @throws SmaltiError `STORAGE_CORRUPT` if the log does not hold it.
+ */
 export function findGenesisEntryInLog(options: {
   readonly log: Pick<GroupLog, 'base' | 'configurations'>;
   readonly platform: { readonly hasher: Hasher };

@@ -63,8 +63,7 @@ interface GenesisOffer {
  *
  * Discovery cannot prove that no cluster exists, so bootstrap needs the operator's permission. The node that receives `init` announces the
  * permission in its presence message, together with the nodes that it sees. Only the node that sorts lowest among them writes the genesis entry,
- * however many nodes
- * receive `init`.
+ * however many nodes receive `init`.
  */
 export class DiscoveryBootstrap {
   readonly #options: RuntimeOptions;

@@ -123,9 +123,7 @@ interface Waiter {
 /**
  * Limits the pending calls of a group on this node, per handle and in total. The group's queue is first in, first out. A handle that floods
  * the queue fills only its own share, so other calls wait behind at most that share. Even many flooding handles cannot lock others out
- * either, because
- * part of
- * the group's limit is reserved for handles with no pending calls.
+ * either, because part of the group's limit is reserved for handles with no pending calls.
  *
  * A handle's commands and reads share one limit. The group counts them separately, so that a backlog of commands does not block reads.
  */
@@ -237,7 +235,10 @@ export class Admission {
     this.scheduleWakeUp();
   }
 
-  /** Admits a read. @throws Overloaded if it does not fit. */
+  /**
+   * Admits a read.
+   * @throws Overloaded if it does not fit.
+   */
   admitRead(share: Amount): void {
     const waiting = this.#readCounter;
     if (!this.#handleLimits.hasCapacity(share, 0, false)) throw this.#perHandleLimitError(share, 0);
@@ -396,7 +397,10 @@ export class Admission {
   }
 }
 
-/** Rejects an invalid size, for which there would never be capacity. @throws SmaltiError `BAD_OPTION`. */
+/**
+ * Rejects an invalid size, for which there would never be capacity.
+ * @throws SmaltiError `BAD_OPTION`.
+ */
 function checkByteCount(bytes: number): void {
   if (Number.isFinite(bytes) && bytes >= 0) return;
   const text = `option bytes is ${String(bytes)}, but must be a finite number of at least 0`;

@@ -41,7 +41,10 @@ class CallKindMetrics {
     this.#names = names;
   }
 
-  /** Records a finished call. @param since its start time. */
+  /**
+   * Records a finished call.
+   * @param since its start time.
+   */
   recordCall(since: number, error: SmaltiError | null): void {
     if (error !== null) {
       this.#countFailure(error);

@@ -76,9 +76,7 @@ export type CreateCallerError = (outcome: Outcome, id: CommandId | null) => Smal
  *
  * A session request is resent under the same sequence number after every change of leader, until this node applies any copy of the request. If its
  * caller gives up first, a no-op (a fill) replaces the request, so that later numbers can still be applied. A fed command (sent with
- * `feed`) has no session,
- * and is
- * never resent once it may have arrived.
+ * `feed`) has no session, and is never resent once it may have arrived.
  */
 export class Commands implements PendingCommands {
   /** Identifies this run of the process in envelopes that have no session. */
@@ -314,7 +312,10 @@ export class Commands implements PendingCommands {
     }
   }
 
-  /** Marks requests as appended to the leader's log, starting at `first`. @returns the index after their last entry. */
+  /**
+   * Marks requests as appended to the leader's log, starting at `first`.
+   * @returns the index after their last entry.
+   */
   recordAppended(requests: readonly Request[], first: Index, term: Term): Index {
     let index = first;
     for (const request of requests) {
@@ -373,7 +374,10 @@ export class Commands implements PendingCommands {
     }
   }
 
-  /** Assigns a request's sequence number when it is first dequeued. @returns the payloads of its entries. */
+  /**
+   * Assigns a request's sequence number when it is first dequeued.
+   * @returns the payloads of its entries.
+   */
   #assignSequence(request: Request): readonly Uint8Array[] {
     const { kind, commands, calls } = request;
     if (kind.type === 'feed') return encodePlainRun(this.origin, request.number, commands);

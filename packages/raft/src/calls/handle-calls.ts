@@ -50,7 +50,10 @@ export class HandleCalls {
     return this.#settledThrough < this.#writeCount;
   }
 
-  /** Registers a command. @returns its number, from 1. */
+  /**
+   * Registers a command.
+   * @returns its number, from 1.
+   */
   registerWrite(): number {
     this.#writeCount += 1;
     return this.#writeCount;

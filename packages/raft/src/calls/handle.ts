@@ -263,7 +263,10 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
     }
   }
 
-  /** Returns true if the local state is fresh enough. @throws SmaltiError `BAD_OPTION`. */
+  /**
+   * Returns true if the local state is fresh enough.
+   * @throws SmaltiError `BAD_OPTION`.
+   */
   #isFreshEnough(consistency: Consistency): boolean {
     if (consistency === 'weak') return true;
     if (consistency === 'strong') return false;

@@ -136,6 +136,9 @@ export interface SyncPort extends Pick<GroupContext, 'platform' | 'applied' | 'w
   holdsLog?(): boolean;
   /** Proposes entries, if this node leads. */
   propose(drafts: readonly EntryDraft[]): void;
-  /** Encodes a state machine command as a draft log entry that originates from this node. @throws any error from the command codec. */
+  /**
+   * Encodes a state machine command as a draft log entry that originates from this node.
+   * @throws any error from the command codec.
+   */
   commandDraft(command: unknown): EntryDraft;
 }

@@ -93,7 +93,10 @@ export class SessionWrites {
     if (why !== null) throw this.#refusalError(why, at.index);
   }
 
-  /** Validates and copies a cursor. @throws SmaltiError `SYNC_REFUSED` if it is invalid. */
+  /**
+   * Validates and copies a cursor.
+   * @throws SmaltiError `SYNC_REFUSED` if it is invalid.
+   */
   checkCursor(given: unknown, what: string): Cursor {
     const { index, term } = (given ?? {}) as Partial<Cursor>;
     if (!isCount(index) || !isCount(term)) throw this.#refusalError(`${what} needs a cursor`);

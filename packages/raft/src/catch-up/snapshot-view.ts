@@ -40,7 +40,10 @@ export interface PutHooks {
   putting(chunks: ReadonlyMap<ChunkName, Uint8Array>): void;
   /** Called when the store has finished a disk call on the way to storing new chunks. */
   advanced(): void;
-  /** Called when chunks are durable. @param isFresh true if any of them was new to the store. */
+  /**
+   * Called when chunks are durable.
+   * @param isFresh true if any of them was new to the store.
+   */
   stored(isFresh: boolean): void;
 }
 

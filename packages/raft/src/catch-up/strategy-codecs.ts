@@ -68,7 +68,10 @@ export function checkStrategies(strategies: readonly AnyStateSync[]): void {
   }
 }
 
-/** Checks the strategies of a group whose log is compacted. @throws SmaltiError `BAD_OPTION` if all of them need the whole log. */
+/**
+ * Checks the strategies of a group whose log is compacted.
+ * @throws SmaltiError `BAD_OPTION` if all of them need the whole log.
+ */
 export function requireCheckpointStrategy(strategies: readonly AnyStateSync[]): void {
   if (strategies.some(({ installs }) => installs !== false)) return;
   const names = strategies.map(({ name }) => name);

@@ -19,7 +19,10 @@ export function encodeSyncEntry(strategy: string, bytes: Uint8Array): Uint8Array
   return new ByteWriter(72 + bytes.length).text(strategy).bytes(bytes).finish();
 }
 
-/** Decodes the output of {@link encodeSyncEntry}. The returned bytes are a view. @throws DecodeError for other input. */
+/**
+ * Decodes the output of {@link encodeSyncEntry}. The returned bytes are a view.
+ * @throws DecodeError for other input.
+ */
 export function decodeSyncEntry(payload: Uint8Array): SyncEntryPayload {
   const reader = new ByteReader(payload);
   const strategy = reader.text(64);

@@ -47,8 +47,7 @@ export interface StateComponents {
 
 /**
  * Takes a snapshot of the state right after a checkpoint marker entry was applied. The cost does not grow with the size of the state. Every
- * replica captures the same state,
- * because the state is determined by the log up to the marker.
+ * replica captures the same state, because the state is determined by the log up to the marker.
  *
  * @throws any error from the state machine. Nothing needs to be released then.
  */
@@ -74,7 +73,10 @@ export function captureState(deps: StateComponents, marker: Marker, entry: Entry
   };
 }
 
-/** Takes a snapshot of the state machine alone, for a private checkpoint. @throws any error from the state machine. */
+/**
+ * Takes a snapshot of the state machine alone, for a private checkpoint.
+ * @throws any error from the state machine.
+ */
 export function captureMachine(
   deps: StateComponents,
   format: CheckpointFormat,

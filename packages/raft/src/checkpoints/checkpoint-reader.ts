@@ -167,7 +167,10 @@ export class CheckpointReader {
   }
 }
 
-/** Reads one or more chunks at once. A missing or damaged one gives null. @throws the store's errors. */
+/**
+ * Reads one or more chunks at once. A missing or damaged one gives null.
+ * @throws the store's errors.
+ */
 export function* getChunks(
   store: Pick<SnapshotStore, 'get'>,
   names: readonly ChunkName[],

@@ -67,8 +67,8 @@ export interface CheckpointerDeps {
   /** Returns the fields of this node's checkpoint report that describe the state machine. */
   readonly machineReport: () => Pick<CheckpointReport, 'machine' | 'failed'>;
   /**
-   * Takes a snapshot of the state right after the checkpoint marker entry was applied. @throws if no snapshot can be taken in the form
-   * that the marker requires.
+   * Takes a snapshot of the state right after the checkpoint marker entry was applied.
+   * @throws if no snapshot can be taken in the form that the marker requires.
    */
   capture(marker: Marker, entry: Entry): CapturedState;
   /** Returns the index up to which the sync strategies allow log compaction, or null if none has an opinion. */
@@ -505,7 +505,10 @@ export class Checkpointer {
     return this.request(signal, (anchor) => this.#waiters.noteTaken(anchor));
   }
 
-  /** Requests a checkpoint. Concurrent requests share one. @param deliver is called as soon as the checkpoint exists. */
+  /**
+   * Requests a checkpoint. Concurrent requests share one.
+   * @param deliver is called as soon as the checkpoint exists.
+   */
   request(signal?: AbortSignal, deliver = (anchor: Anchor) => anchor): Promise<Anchor> {
     const { newest } = this.#keptCheckpoints;
     const { markerIndex } = this.#checkpointsInLog;

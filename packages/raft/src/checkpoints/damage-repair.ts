@@ -55,7 +55,10 @@ export class DamageRepair {
     return this.#localAttempts > 0 && (this.#hasSessionFailed || this.#port.sync()?.session == null);
   }
 
-  /** Starts a local attempt if one is due. @returns the milliseconds until the next check is needed, unless an event comes first. */
+  /**
+   * Starts a local attempt if one is due.
+   * @returns the milliseconds until the next check is needed, unless an event comes first.
+   */
   poll(now: number): number {
     const sync = this.#port.sync();
     const bytes = sync?.session?.progress?.bytesDone ?? 0;

@@ -51,7 +51,10 @@ export class DamageWatch {
     this.#runningCheck = null;
   }
 
-  /** Starts a check if one is due. @returns the milliseconds until the next call is needed, unless an event comes first. */
+  /**
+   * Starts a check if one is due.
+   * @returns the milliseconds until the next call is needed, unless an event comes first.
+   */
   poll(now: number): number {
     if (!this.#isCheckDue || this.#runningCheck !== null) return Number.POSITIVE_INFINITY;
     if (now < this.#nextCheckAt) return this.#nextCheckAt - now;

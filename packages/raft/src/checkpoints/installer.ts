@@ -69,10 +69,9 @@ export class Installer {
 
   /**
    * Starts an install for the sync session with this epoch. That session's leader announced the checkpoint. Returns the reason for a
-   * refusal, or null.
-   * If it returns null, `done` is called once unless the session ends first. A missing or damaged chunk gives `SYNC_REFUSED` with
-   * `details.part`; other errors are passed on. A refused install leaves the state unchanged. `progressed` is called for each chunk that
-   * is read, and while the store checks the checkpoint.
+   * refusal, or null. If it returns null, `done` is called once unless the session ends first. A missing or damaged chunk gives
+   * `SYNC_REFUSED` with `details.part`; other errors are passed on. A refused install leaves the state unchanged. `progressed` is
+   * called for each chunk that is read, and while the store checks the checkpoint.
    */
   install(
     epoch: number,

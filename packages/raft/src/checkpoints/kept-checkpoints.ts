@@ -139,7 +139,10 @@ export class KeptCheckpoints {
     this.#nextAttemptAt = 0;
   }
 
-  /** Does the work that is due. @returns the milliseconds until the next check is needed, unless an event comes first. */
+  /**
+   * Does the work that is due.
+   * @returns the milliseconds until the next check is needed, unless an event comes first.
+   */
   poll(now: number): number {
     if (this.#busy || this.#closed) return Number.POSITIVE_INFINITY;
     if (now < this.#nextAttemptAt) return this.#nextAttemptAt - now;

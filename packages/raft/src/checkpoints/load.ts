@@ -103,7 +103,10 @@ export function* loadSteps(
   }
 }
 
-/** Opens the view of the initial state. It requires paging. @throws SmaltiError `MACHINE_FAILED`. */
+/**
+ * Opens the view of the initial state. It requires paging.
+ * @throws SmaltiError `MACHINE_FAILED`.
+ */
 export function openInitialState({
   machine,
   views,

@@ -30,7 +30,10 @@ export interface PagerDeps {
   readonly store: SnapshotStore;
   readonly machine: Pick<AnyCheckedMachine, 'descriptor' | 'overlayBytes' | 'needsPaging'>;
   readonly applier: Pick<Applier, 'at' | 'paused' | 'stopped' | 'advance' | 'fail'>;
-  /** Takes a snapshot of the state machine at the applied index, for a private checkpoint. @throws any error from the machine. */
+  /**
+   * Takes a snapshot of the state machine at the applied index, for a private checkpoint.
+   * @throws any error from the machine.
+   */
   capture(): CapturedState;
   isOnline(): boolean;
   /** Returns true if the node may request checkpoints only to shorten the replay after a restart. */

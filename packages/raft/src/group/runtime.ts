@@ -227,7 +227,10 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
     return preparer === undefined ? PLAIN_ROUNDS : new ScriptRounds(this, preparer);
   }
 
-  /** Starts the group. Called once, after the log is opened. @throws SmaltiError if the log is invalid or belongs to another cluster. */
+  /**
+   * Starts the group. Called once, after the log is opened.
+   * @throws SmaltiError if the log is invalid or belongs to another cluster.
+   */
   start(restored: Restored): void {
     this.#restoredState = restored;
     this.ownCluster.start(genesisEntryOf(restored));

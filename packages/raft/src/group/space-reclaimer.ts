@@ -22,7 +22,10 @@ export class SpaceReclaimer {
     for (const store of this.#stores()) store.collectNow?.();
   }
 
-  /** Returns a store whose writes report a full disk. @param store is a result of `checkedSnapshotStore`, whose members can be copied. */
+  /**
+   * Returns a store whose writes report a full disk.
+   * @param store is a result of `checkedSnapshotStore`, whose members can be copied.
+   */
   watch(store: SnapshotStore): SnapshotStore {
     const reporting =
       (done: StoreCallback): StoreCallback =>

@@ -33,8 +33,8 @@ export class ActiveVersion {
   }
 
   /**
-   * Rejects a command or tick because the active version is older than every version that the state machine supports. @throws
-   * SmaltiError `MACHINE_FAILED`.
+   * Rejects a command or tick because the active version is older than every version that the state machine supports.
+   * @throws SmaltiError `MACHINE_FAILED`.
    */
   refuse(): never {
     throw new SmaltiError(

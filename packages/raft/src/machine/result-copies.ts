@@ -45,7 +45,10 @@ export function decodeStoredResults<Result>(
   return decodeResults(bytes.slice(), codec);
 }
 
-/** Returns a query's answer in a form that shares no mutable data with the state. @throws SmaltiError `ENCODING`. */
+/**
+ * Returns a query's answer in a form that shares no mutable data with the state.
+ * @throws SmaltiError `ENCODING`.
+ */
 export function copyAnswer<Result>(
   { results: codec, freshResults = false }: Machine<Result>,
   answer: Result,

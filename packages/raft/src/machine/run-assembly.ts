@@ -32,7 +32,10 @@ export class RunAssembly {
   #parts: RunPart[] = [];
   #start: Cursor | null = null;
 
-  /** Adds one part of an atomic run that has several. @returns the run's commands if this was its last part. */
+  /**
+   * Adds one part of an atomic run that has several.
+   * @returns the run's commands if this was its last part.
+   */
   add(part: RunPart, entry: Entry): readonly RunPart[] | null {
     const [before] = this.#parts;
     if (before === undefined) {
@@ -54,7 +57,10 @@ export class RunAssembly {
     this.#start = null;
   }
 
-  /** Checks the next entry. @returns the incomplete run, if this entry does not continue it. */
+  /**
+   * Checks the next entry.
+   * @returns the incomplete run, if this entry does not continue it.
+   */
   interrupt(part: RunPart | null, entry: Entry): InterruptedRun | null {
     const [first] = this.#parts;
     const at = this.#start;

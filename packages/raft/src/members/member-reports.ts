@@ -69,7 +69,10 @@ export class MemberReports {
     this.#context.wake();
   }
 
-  /** Sends the report to the leader if necessary. @returns the milliseconds until it must be sent again. */
+  /**
+   * Sends the report to the leader if necessary.
+   * @returns the milliseconds until it must be sent again.
+   */
   sendIfDue(now: number, report: CheckpointReport): number {
     const { leader, term } = this.#context.consensus;
     // A leader that is re-elected has dropped the reports of its previous term.

@@ -184,7 +184,10 @@ export class MemberRequests {
     for (const to of this.#addressBook.bonded()) this.#context.send(to, body);
   }
 
-  /** Handles a peer's request. @throws DecodeError if it is malformed. */
+  /**
+   * Handles a peer's request.
+   * @throws DecodeError if it is malformed.
+   */
   received(from: MemberKey, body: RequestBody): void {
     if (
       body.id === ADDRESS_QUERY_ID &&

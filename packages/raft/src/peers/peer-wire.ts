@@ -101,7 +101,10 @@ export class PeerWire {
     return null;
   }
 
-  /** Closes the connection after a malformed message. @throws the error itself unless it is a {@link DecodeError}. */
+  /**
+   * Closes the connection after a malformed message.
+   * @throws the error itself unless it is a {@link DecodeError}.
+   */
   closeAsMalformed(bond: Bond, error: unknown): void {
     if (!(error instanceof DecodeError)) throw error;
     bond.close('BAD_MESSAGE', `${bond.peer.id} sent an invalid group message: ${error.message}`);

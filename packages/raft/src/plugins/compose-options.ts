@@ -116,7 +116,10 @@ export function checkComposeOptions(options: ComposeOptions): void {
     throw badOption('platform', 'must have the port openDisk, as the result of nodePlatform() does');
 }
 
-/** Returns the options in the form that every node takes, without those of checkpoints. @throws SmaltiError `BAD_OPTION`, `PLUGIN_MISMATCH`. */
+/**
+ * Returns the options in the form that every node takes, without those of checkpoints.
+ * @throws SmaltiError `BAD_OPTION`, `PLUGIN_MISMATCH`.
+ */
 export function toJoinOptions<C, Q, R>(options: ComposedJoinOptions<C, Q, R>): JoinOptions<C, Q, R> {
   checkOptions('join', options, JOIN_OPTIONS);
   const { keys, sync, checkpoints = {}, ...others } = options;

@@ -52,7 +52,10 @@ export function descriptorOf(value: unknown): PluginDescriptor | undefined {
   return Reflect.get(Object(value), 'descriptor');
 }
 
-/** Returns `value` if it can open a plugin of this kind. @throws RangeError with the rule. */
+/**
+ * Returns `value` if it can open a plugin of this kind.
+ * @throws RangeError with the rule.
+ */
 export function checkFactory(kind: FactoryKind, value: unknown): unknown {
   if (typeof value === 'function' || (kind === 'transport' && isHub(value))) return value;
   const { contract, example } = FACTORY_KINDS[kind];

@@ -83,7 +83,10 @@ export class OfflineReplay {
     return { index: this.#applier.at.index, time: this.#time, version: this.#applier.version.current };
   }
 
-  /** Applies the next entries, which the caller has verified. @throws SmaltiError `MACHINE_FAILED`, which ends the replay. */
+  /**
+   * Applies the next entries, which the caller has verified.
+   * @throws SmaltiError `MACHINE_FAILED`, which ends the replay.
+   */
   async apply(batch: readonly Entry[]): Promise<void> {
     const last = batch.at(-1);
     if (last === undefined) return;

@@ -47,7 +47,10 @@ export interface SurvivingReplica {
   readonly configuration: Configuration;
 }
 
-/** Verifies that a checkpoint is complete, and returns its root. @throws SmaltiError `STORAGE_CORRUPT` if the checkpoint is incomplete. */
+/**
+ * Verifies that a checkpoint is complete, and returns its root.
+ * @throws SmaltiError `STORAGE_CORRUPT` if the checkpoint is incomplete.
+ */
 export type RootOf = (manifest: Manifest) => Promise<CheckpointRoot>;
 
 /** An intact checkpoint from which the log can continue. */

@@ -107,7 +107,10 @@ export class GenerationExchange implements WatchedGroup {
       driver.step({ type: 'rolled-back', reporter: null, term: 0 as Term });
   }
 
-  /** Called when this node starts to take part in the group, before the engine has sent anything. @param genesisEntry the genesis entry. */
+  /**
+   * Called when this node starts to take part in the group, before the engine has sent anything.
+   * @param genesisEntry the genesis entry.
+   */
   begin(genesisEntry: Entry): void {
     this.#detector.storeGenesisEntry(genesisEntry.frame);
     if (!this.#detector.isLogTrusted(this.id)) this.suspectLogLoss();

@@ -159,8 +159,7 @@ export class RollbackDetector {
 
   /**
    * Records another directory's generation. A new generation is relayed, because its owner may crash and be rolled back before the generation has
-   * reached every
-   * peer.
+   * reached every peer.
    *
    * @param from the peer that sent it.
    */

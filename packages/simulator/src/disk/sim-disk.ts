@@ -80,8 +80,7 @@ export interface Submission<T> {
  * decides.
  *
  * When this class is used directly as a `Disk`, it acts on behalf of a built-in process that dies on `crash`. A node's code should use
- * `node.ports.disk`
- * instead, which belongs to the node's process.
+ * `node.ports.disk` instead, which belongs to the node's process.
  */
 export class SimDisk implements Disk {
   readonly location: string;
@@ -233,19 +232,28 @@ export class SimDisk implements Disk {
     this.#nextWriteShift = byBytes;
   }
 
-  /** Flips bits of one byte of a file, in the cache and on the disk. @throws DiskError `missing`. */
+  /**
+   * Flips bits of one byte of a file, in the cache and on the disk.
+   * @throws DiskError `missing`.
+   */
   corrupt(path: string, offset: number, xor = 1): void {
     this.#namespace.file(path).corrupt(offset, xor);
   }
 
-  /** Removes a file durably. @throws DiskError `missing`, or `denied` if it is a directory. */
+  /**
+   * Removes a file durably.
+   * @throws DiskError `missing`, or `denied` if it is a directory.
+   */
   remove(path: string): void {
     this.#namespace.unlink(path);
     const folder = this.#namespace.folder(path.split('/').slice(0, -1).join('/'));
     this.#namespace.commit(folder, this.#namespace.lastChange);
   }
 
-  /** Returns a file's contents as a process would read them now. @throws DiskError `missing`. */
+  /**
+   * Returns a file's contents as a process would read them now.
+   * @throws DiskError `missing`.
+   */
   contents(path: string): Uint8Array {
     const file = this.#namespace.file(path);
     return file.read(0, file.length);
@@ -346,7 +354,10 @@ export class SimDisk implements Disk {
   /** @internal Decides randomly whether a sector of a partly failed write is kept. */
   readonly keepsSector = (): boolean => this.#random.chance(0.5);
 
-  /** @internal @throws DiskError `full` if there is no space for `bytes` more bytes of blocks. */
+  /**
+   * @internal
+   * @throws DiskError `full` if there is no space for `bytes` more bytes of blocks.
+   */
   reserve(path: string, bytes: number): void {
     // Check `used` last, because computing it visits every file.
     if (bytes === 0 || this.capacity === Number.POSITIVE_INFINITY || bytes + this.used <= this.capacity)
@@ -358,7 +369,10 @@ export class SimDisk implements Disk {
     );
   }
 
-  /** @internal @throws DiskError `full` if a new directory entry needs space and there is none. */
+  /**
+   * @internal
+   * @throws DiskError `full` if a new directory entry needs space and there is none.
+   */
   reserveName(path: string): void {
     if (this.copyOnWrite) this.reserve(path, BLOCK_BYTES);
   }
@@ -386,7 +400,8 @@ export class SimDisk implements Disk {
 
   /**
    * @internal Performs a read at once, in no simulated time. Listeners and planned faults treat it as any other read, unless its process
-   * is dead. @throws DiskError.
+   * is dead.
+   * @throws DiskError.
    */
   readNow(
     user: DiskUser,

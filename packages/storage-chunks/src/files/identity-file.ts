@@ -108,7 +108,10 @@ function checkIdentity(lines: readonly string[], owner: ChunksOwner, location: s
   throw new SmaltiError('STORAGE_FOREIGN', message, { details: { location, found: lines, owner } });
 }
 
-/** Returns the lines of the identity file after the version. @throws SmaltiError `STORAGE_CORRUPT`; `STORAGE_VERSION`. */
+/**
+ * Returns the lines of the identity file after the version.
+ * @throws SmaltiError `STORAGE_CORRUPT`; `STORAGE_VERSION`.
+ */
 function parseLines(bytes: Uint8Array, location: string, hasher: Hasher, repair?: string): readonly string[] {
   const [version, ...lines] = decodeText(bytes, hasher) ?? [];
   if (version === undefined) throw damageError(location, 'damaged', repair);

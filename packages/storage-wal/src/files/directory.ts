@@ -136,7 +136,10 @@ function decodeIdentity(bytes: Uint8Array, node: PeerId, location: string, hashe
   return identity;
 }
 
-/** Decodes the identity file without checking its owner. @throws SmaltiError `STORAGE_CORRUPT`; `STORAGE_VERSION`. */
+/**
+ * Decodes the identity file without checking its owner.
+ * @throws SmaltiError `STORAGE_CORRUPT`; `STORAGE_VERSION`.
+ */
 function readIdentity(bytes: Uint8Array, location: string, hasher: Hasher): StoreIdentity {
   const [, version, body = ''] = IDENTITY_PATTERN.exec(decodeText(bytes, hasher)?.join('\n') ?? '') ?? [];
   if (version === undefined) {

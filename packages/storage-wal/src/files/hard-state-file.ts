@@ -53,6 +53,7 @@ export interface HardStateSlot extends DurablePosition {
  *   4  u32  number of bytes after the header
  *   8  u32  CRC-32 of the rest of the slot
  *  12       version, sequence, segment, cut, groups
+ *
  * Writes alternate between the slots, so that a torn write leaves the previous one intact.
  */
 

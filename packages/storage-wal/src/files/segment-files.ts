@@ -146,14 +146,20 @@ export class SegmentFiles {
     this.#endPause?.();
   }
 
-  /** Takes an empty segment of at least `bytes` bytes. @throws DiskError if there is no space for it. */
+  /**
+   * Takes an empty segment of at least `bytes` bytes.
+   * @throws DiskError if there is no space for it.
+   */
   *take(bytes: number): Steps<Segment> {
     const segment = yield* this.ensureAhead(bytes);
     this.#preparedSegment = null;
     return segment;
   }
 
-  /** Waits until a segment of at least `bytes` bytes is ready. @throws DiskError if there is no space for it. */
+  /**
+   * Waits until a segment of at least `bytes` bytes is ready.
+   * @throws DiskError if there is no space for it.
+   */
   *ensureAhead(bytes: number): Steps<Segment> {
     for (;;) {
       this.prepare();

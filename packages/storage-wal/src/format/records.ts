@@ -142,7 +142,10 @@ export function writeRecord(writer: ByteWriter, record: WalRecord): void {
   }
 }
 
-/** Decodes the records of a table. @throws DecodeError if the table is malformed. */
+/**
+ * Decodes the records of a table.
+ * @throws DecodeError if the table is malformed.
+ */
 export function readRecords(table: Uint8Array): WalRecord[] {
   const reader = new ByteReader(table);
   const records: WalRecord[] = [];

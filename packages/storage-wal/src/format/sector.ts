@@ -6,6 +6,7 @@ import type { Hasher } from '@smalti/core';
  *     4  u32  0x8000_0000 + number of the sector within its batch: never zero
  *     8       500 bytes of payload
  *   508  u32  CRC-32 of the preceding bytes, salted with the store and segment
+ *
  * A "place" is a payload offset: it counts only payload bytes, from the start of the segment. Bytes that are adjacent in a
  * batch therefore have adjacent places, even across a sector boundary.
  */

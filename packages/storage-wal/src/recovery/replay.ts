@@ -23,12 +23,18 @@ export interface BatchLocation {
   readonly offset: number;
 }
 
-/** Decodes the records of a batch. @throws SmaltiError `STORAGE_CORRUPT`. */
+/**
+ * Decodes the records of a batch.
+ * @throws SmaltiError `STORAGE_CORRUPT`.
+ */
 export function decodeRecords(batch: Batch, where: BatchLocation): WalRecord[] {
   return reportAsCorrupt(where, () => readRecords(batch.table));
 }
 
-/** Returns the first record of a segment, after checking its owner and number. @throws SmaltiError `STORAGE_CORRUPT`. */
+/**
+ * Returns the first record of a segment, after checking its owner and number.
+ * @throws SmaltiError `STORAGE_CORRUPT`.
+ */
 export function checkSegmentRecord(
   batch: Batch,
   identity: StoreIdentity,
@@ -83,7 +89,10 @@ export class Replay {
     if (missing.size > 0) throw corruptError(where, `the segment does not list group ${[...missing][0]}`);
   }
 
-  /** Applies the next batch. @throws SmaltiError `STORAGE_CORRUPT` if it does not follow from the earlier batches. */
+  /**
+   * Applies the next batch.
+   * @throws SmaltiError `STORAGE_CORRUPT` if it does not follow from the earlier batches.
+   */
   apply(batch: Batch, where: BatchLocation): void {
     reportAsCorrupt(where, () => {
       let at = 0;

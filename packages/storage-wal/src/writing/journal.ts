@@ -126,7 +126,10 @@ export class Journal {
     return fault;
   }
 
-  /** Ensures that there is space for a write of `bytes` bytes. @throws SmaltiError `STORAGE_FULL`, `STORAGE_CLOSED`. */
+  /**
+   * Ensures that there is space for a write of `bytes` bytes.
+   * @throws SmaltiError `STORAGE_FULL`, `STORAGE_CLOSED`.
+   */
   *probe(bytes: number): Steps<void> {
     const { current } = this.#segments;
     const sectors = batchSectors(256, bytes) + RESERVED_SECTORS;

@@ -33,7 +33,10 @@ export function mustSplit(item: InlineEntry, { maxBytes }: CheckpointFormat): bo
   return inlineBytes(item) > maxBytes - LEAF_HEADER_BYTES;
 }
 
-/** Returns the item's encoded length for splitting. @throws RangeError if it exceeds {@link MAX_ITEM_BYTES}. */
+/**
+ * Returns the item's encoded length for splitting.
+ * @throws RangeError if it exceeds {@link MAX_ITEM_BYTES}.
+ */
 export function splitLength({ key, value }: InlineEntry): number {
   const length = 4 + key.length + value.length;
   if (length > MAX_ITEM_BYTES) {
@@ -137,7 +140,10 @@ function encodeSegment({ key, value }: InlineEntry, from: number, segment: Uint8
   return segment;
 }
 
-/** Decodes a split item from its concatenated segments, as views. @throws DecodeError if the bytes are not an item. */
+/**
+ * Decodes a split item from its concatenated segments, as views.
+ * @throws DecodeError if the bytes are not an item.
+ */
 export function decodeSplitItem(bytes: Uint8Array): InlineEntry {
   const reader = new ByteReader(bytes);
   const key = reader.raw(reader.u32());

@@ -61,7 +61,10 @@ export class OpenSession implements SessionState {
     return at < this.#head ? undefined : (this.#replies[at] ?? undefined);
   }
 
-  /** Caches the reply for sequence number `next`, and increments `next`. @returns the bytes added. */
+  /**
+   * Caches the reply for sequence number `next`, and increments `next`.
+   * @returns the bytes added.
+   */
   keep(reply: SessionReply): number {
     this.#replies.push(reply);
     this.next += 1;
@@ -70,7 +73,10 @@ export class OpenSession implements SessionState {
     return more;
   }
 
-  /** Drops the replies up to and including `sequence`. @returns the bytes freed. */
+  /**
+   * Drops the replies up to and including `sequence`.
+   * @returns the bytes freed.
+   */
   dropThrough(sequence: number): number {
     const kept = this.next - (this.#replies.length - this.#head);
     let less = 0;
@@ -78,7 +84,10 @@ export class OpenSession implements SessionState {
     return less;
   }
 
-  /** Drops the oldest reply, which must exist. @returns the bytes freed. */
+  /**
+   * Drops the oldest reply, which must exist.
+   * @returns the bytes freed.
+   */
   dropOldest(): number {
     const oldest = this.#replies[this.#head];
     this.#replies[this.#head] = null;

@@ -55,8 +55,7 @@ function shardOf(key: SessionKey): number {
  *
  * A late duplicate of a session's first command must not reopen the session after it has expired, or the command would apply twice. The
  * first command carries the log index that its client had applied. That index is below the index at which the session opened. `floor` is
- * the highest opening
- * index of any expired or evicted session, so it separates duplicates from new sessions.
+ * the highest opening index of any expired or evicted session, so it separates duplicates from new sessions.
  */
 export class SessionTable {
   readonly #sessions = new Map<SessionKey, OpenSession>();

@@ -17,11 +17,14 @@ export const UNFINISHED_IDENTITY_FILE = 'identity.new';
 export interface DirectoryOwner<Identity> {
   /** The noun that fills the gap in the error message "Two … cannot share a directory". */
   readonly users: 'nodes' | 'stores';
-  /** Parses the identity file. @throws SmaltiError if it is corrupt or names another owner. */
+  /**
+   * Parses the identity file.
+   * @throws SmaltiError if it is corrupt or names another owner.
+   */
   identify(bytes: Uint8Array): Identity;
   /**
-   * Called if the directory has no identity file, with the names of the files that it does have. @throws SmaltiError if no store can be
-   * created there.
+   * Called if the directory has no identity file, with the names of the files that it does have.
+   * @throws SmaltiError if no store can be created there.
    */
   checkUnmade(names: readonly string[]): void;
 }

@@ -64,7 +64,10 @@ export class LogIndex<Brought extends { readonly index: Index }> implements LogE
     return this.terms[low];
   }
 
-  /** Validates a write without changing anything. @throws InvariantError if its entries do not continue the log. */
+  /**
+   * Validates a write without changing anything.
+   * @throws InvariantError if its entries do not continue the log.
+   */
   check({ truncateFrom, entries = [] }: LogWrite): void {
     const { base, last } = this;
     if (truncateFrom !== undefined && truncateFrom <= base.index)

@@ -8,7 +8,10 @@ export interface KnownVersions {
   readonly newest: number;
 }
 
-/** Returns the versions that a state machine supports. @throws RangeError if it declares an invalid range. */
+/**
+ * Returns the versions that a state machine supports.
+ * @throws RangeError if it declares an invalid range.
+ */
 export function versionsOf(
   machine: Pick<StateMachine<never, never, unknown>, 'version' | 'oldestVersion'>,
 ): KnownVersions {

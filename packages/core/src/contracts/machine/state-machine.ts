@@ -48,7 +48,7 @@ export interface ApplyContext {
  *
  * @example
  * ```ts
- * import { jsonCodec, RejectCommand, type StateMachine } from '@smalti/core';
+ * import { jsonCodec, RejectCommand, type StateMachine } from 'smalti';
  *
  * export function counter(): StateMachine<number, null, number> {
  *   let total = 0;

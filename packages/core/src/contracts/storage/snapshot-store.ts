@@ -108,9 +108,8 @@ export interface SnapshotStore {
   put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback, onProgress?: () => void): void;
   /**
    * Records a checkpoint, durably when `done` reports success. Every chunk that is reachable from the root must already be stored,
-   * and protected by a manifest or
-   * a lease. Otherwise the call changes nothing and fails with `STORAGE_RANGE`, naming a missing chunk in `details.part`. It may list
-   * more in `details.parts`, which a repair then fetches together.
+   * and protected by a manifest or a lease. Otherwise the call changes nothing and fails with `STORAGE_RANGE`, naming a missing chunk
+   * in `details.part`. It may list more in `details.parts`, which a repair then fetches together.
    *
    * Called once when a checkpoint is complete, and again when a majority has agreed on its root hash. The second call replaces the manifest
    * at the same index.

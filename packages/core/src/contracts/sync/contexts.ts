@@ -86,8 +86,8 @@ export interface SyncContext<Machine extends AnyStateMachine, Message> {
   leader(): PeerId | null;
   /**
    * Sends a message on the bulk lane. Returns false, and sends nothing, if there is no bond (peer connection), the peer has not yet
-   * announced its wire
-   * versions of this strategy, there is no common version, or the send queue is full. The runtime calls `poll` when any of these conditions changes.
+   * announced its wire versions of this strategy, there is no common version, or the send queue is full. The runtime calls `poll` when
+   * any of these conditions changes.
    *
    * @throws RangeError if the message is longer than `maxMessageBytes`.
    */
@@ -222,8 +222,7 @@ export interface SyncSessionContext<Machine extends AnyStateMachine, Message>
   /**
    * Replaces the state with a checkpoint in one durable step. A leader must have announced the checkpoint, and all its chunks must be in
    * `snapshots`. Afterwards `verified` is at the checkpoint's log position, or beyond it if the log already held the following entries.
-   * Only one install may
-   * be in flight. `done` is called once, but never after the session has ended.
+   * Only one install may be in flight. `done` is called once, but never after the session has ended.
    *
    * Errors:
    * - `SYNC_REFUSED`. If `details.part` is set, that chunk is missing or corrupt: fetch it and install again.

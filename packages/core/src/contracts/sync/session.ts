@@ -33,8 +33,7 @@ export interface SyncCloseContext<Message> {
  *
  * The session ends when `poll` returns `done` or `failed`, its no-progress deadline passes, the leader turns out to be able to send the
  * missing entries itself, the disk is full, or this node is elected. It survives a leader change, because committed entries stay committed.
- * When
- * it ends, its context is revoked and the signals of its tasks are aborted.
+ * When it ends, its context is revoked and the signals of its tasks are aborted.
  *
  * If a method throws, or returns a promise or a result of the wrong shape, the session fails with an error that names the strategy.
  *
@@ -53,10 +52,8 @@ export interface SyncSession<Machine extends AnyStateMachine, Message> {
   readonly chosenStrategy?: string | undefined;
   /**
    * Advances the session. The runtime calls it before any other method. It calls it again after any other method or context callback, when
-   * `context.wakeAfter` expires,
-   * and when the leader, peer connections, send capacity, `position` or `ceiling` change. It has the same budget per event loop turn as a provider's
-   * `poll`. The cursor in
-   * `done` must be on disk: the runtime checks it against the log.
+   * `context.wakeAfter` expires, and when the leader, peer connections, send capacity, `position` or `ceiling` change. It has the same
+   * budget per event loop turn as a provider's `poll`. The cursor in `done` must be on disk: the runtime checks it against the log.
    */
   poll(context: SyncSessionContext<Machine, Message>): SessionPoll;
 

@@ -62,9 +62,8 @@ export interface StateSync<Machine extends AnyStateMachine, Message> {
 
   /**
    * Creates a session. Called whenever this node lacks committed entries that are too old for the leader to send by normal replication. If
-   * every strategy
-   * fails, it is called again after a pause for as long as the gap remains. It is never called while this node has another session for the
-   * group. An error counts as a failed session.
+   * every strategy fails, it is called again after a pause for as long as the gap remains. It is never called while this node has
+   * another session for the group. An error counts as a failed session.
    *
    * @param position the committed cursor that the session must at least reach. It is never beyond `leaderCommit`.
    * @param leaderCommit the highest index that may be fetched from peers now. `context.ceiling` tracks this limit as it rises.

@@ -71,8 +71,7 @@ export interface Refusal {
 /**
  * Coalesced heartbeats for an idle bond. One periodic frame, the pulse, signals "nothing has changed" for all such bonds between two nodes.
  * One side sends pulses (`beat`) and the other confirms them (`confirm`). The two sides agree on what a pulse means through messages on the bond's
- * control lane, which are ordered
- * with pulses and their answers.
+ * control lane, which are ordered with pulses and their answers.
  *
  * Beating and confirming both expire unless they are renewed, so a group never looks alive just because its process is alive.
  */
@@ -197,7 +196,10 @@ export interface Transport {
   readonly reachedWithinMs?: number;
   /** The largest message that a bond carries, in bytes. */
   readonly maxMessageBytes: number;
-  /** Attaches a group. Called once per group. @throws RangeError if its keys or ids are invalid. */
+  /**
+   * Attaches a group. Called once per group.
+   * @throws RangeError if its keys or ids are invalid.
+   */
   attach(credentials: BondCredentials, events: BondEvents): TransportGroup;
   /** Ends all bonds and links, and stops listening. */
   close(): Promise<void>;

@@ -122,7 +122,10 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
     Object.assign(this, Object.fromEntries(optional));
   }
 
-  /** Finds the mistakes that show without a call. @throws PluginMismatch if a method is declared async, or `apply` is missing. */
+  /**
+   * Finds the mistakes that show without a call.
+   * @throws PluginMismatch if a method is declared async, or `apply` is missing.
+   */
   checkMethods(): void {
     refuseAsync(this.inner);
     if (!this.#hasMethod('apply') && !this.#hasMethod('applyBatch'))
@@ -167,7 +170,10 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
     return this.views !== null && this.views.damage !== null;
   }
 
-  /** Call this before and after code that reads {@link inner}. @throws SmaltiError `OFFLINE` if the state may not be used. */
+  /**
+   * Call this before and after code that reads {@link inner}.
+   * @throws SmaltiError `OFFLINE` if the state may not be used.
+   */
   checkReads(): void {
     if (this.views === null) return;
     const cause = /* mark: damage-flag */ this.views.damage;

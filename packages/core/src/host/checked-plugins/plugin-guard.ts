@@ -137,14 +137,20 @@ export class PluginGuard {
   }
 }
 
-/** Looks a method up at each call, because a plugin may lack one that is never needed. @throws PluginMismatch if it is missing. */
+/**
+ * Looks a method up at each call, because a plugin may lack one that is never needed.
+ * @throws PluginMismatch if it is missing.
+ */
 export function bindMethod(target: object, key: string, name: string): (...args: unknown[]) => unknown {
   const method: unknown = Reflect.get(target, key);
   if (typeof method !== 'function') throw missingMethod(name);
   return method as (...args: unknown[]) => unknown;
 }
 
-/** Runs plugin code. @throws PluginMismatch naming the method, whatever the code throws. */
+/**
+ * Runs plugin code.
+ * @throws PluginMismatch naming the method, whatever the code throws.
+ */
 export function callPlugin<T>(method: string, work: () => T): T {
   try {
     return work();

@@ -207,7 +207,10 @@ export interface HostHooks {
   attach(host: ServiceHost): void;
   /** Replaces the host's `freeBytes` with a more recent measure, and sets the budget for the read sets of live queries. */
   limitMemory(freeBytes: ServiceHost['freeBytes'], readSetBytes?: number): void;
-  /** Reads the local state. By default, it lists no failed task. @throws like the host's `checkReads`. */
+  /**
+   * Reads the local state. By default, it lists no failed task.
+   * @throws like the host's `checkReads`.
+   */
   stats(maxFailedTasks?: number): ServiceStats;
 }
 
@@ -226,7 +229,10 @@ export interface SenderHooks {
     origin: CallOrigin,
     given?: Uint8Array | null,
   ): DefinedCall;
-  /** Returns a command in the form that every possible leader reads. @throws SmaltiError if it has no such form. */
+  /**
+   * Returns a command in the form that every possible leader reads.
+   * @throws SmaltiError if it has no such form.
+   */
   outgoing(command: unknown): unknown;
 }
 

@@ -170,7 +170,10 @@ export class StoredTree {
     return node;
   }
 
-  /** Returns the item of a leaf's entry. Its bytes may be those of the cache. @param keeps true to cache a split item. */
+  /**
+   * Returns the item of a leaf's entry. Its bytes may be those of the cache.
+   * @param keeps true to cache a split item.
+   */
   readItem(entry: LeafEntry, keeps = false): InlineEntry {
     if ('key' in entry) return entry;
     const { cache } = this.#source;

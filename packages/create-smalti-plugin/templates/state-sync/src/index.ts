@@ -148,8 +148,8 @@ function choose(cx: SessionContext, failed: ReadonlyMap<PeerId, string>): PeerId
 }
 
 /**
- * Copies entries until the position is reached. @throws PeerFailed, or SmaltiError `SYNC_REFUSED`, if the peer is at
- * fault.
+ * Copies entries until the position is reached.
+ * @throws PeerFailed, or SmaltiError `SYNC_REFUSED`, if the peer is at fault.
  */
 async function copyFrom(peer: PeerId, cx: SessionContext, copied: (entries: readonly Entry[]) => void) {
   let first = cx.verified.index + 1;

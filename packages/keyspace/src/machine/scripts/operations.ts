@@ -43,7 +43,10 @@ const evaluate = defineCommand({
   run: () => NOT_RUN,
 });
 
-/** Returns the operation table's row for `effects`. @param step encodes a command of the operation table. */
+/**
+ * Returns the operation table's row for `effects`.
+ * @param step encodes a command of the operation table.
+ */
 function effectsRow(step: Field<{ readonly op: string }>) {
   /** The effects of a script that ran on the leader. The machine replays `steps` before it calls `run`. */
   return defineCommand({

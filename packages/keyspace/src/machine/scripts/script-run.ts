@@ -32,7 +32,10 @@ const WRITE_WORK = 4;
 export interface ScriptTarget {
   readonly machine: KvMachine;
   readonly database: Database;
-  /** Runs a step in the way that replicas replay it. @param log receives the step, unless it is a read, fails, or is a no-op. */
+  /**
+   * Runs a step in the way that replicas replay it.
+   * @param log receives the step, unless it is a read, fails, or is a no-op.
+   */
   run(step: KvStep, log?: KvStep[]): KvResult;
   charge(budget: Budget, step: KvStep): Cost | KvError;
 }
@@ -107,7 +110,10 @@ export class ScriptRun implements ScriptHost {
     return Math.max(0, this.machine.memory - this.#memoryBefore);
   }
 
-  /** Runs or loads the script, and returns its effects. The writes have then been made on the fork. @throws ScriptAborted */
+  /**
+   * Runs or loads the script, and returns its effects. The writes have then been made on the fork.
+   * @throws ScriptAborted
+   */
   evaluate(request: ScriptRequest, engine: ScriptEngine): ScriptEffects {
     const opened = this.#prepareScript(request, engine);
     if (!('script' in opened)) return opened;

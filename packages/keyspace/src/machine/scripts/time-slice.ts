@@ -25,7 +25,10 @@ export class ScriptTimeSlice {
     this.#lateChecks = 0;
   }
 
-  /** Stops work that cannot pause, such as compiling, before it delays heartbeats too much. @throws ScriptOverLimit */
+  /**
+   * Stops work that cannot pause, such as compiling, before it delays heartbeats too much.
+   * @throws ScriptOverLimit
+   */
   check(maxMs: number): void {
     if (this.#clock.now() - this.#beganAt <= maxMs || ++this.#lateChecks <= CHECKS_UNTIL_PAUSE) return;
     const reason = `one of its steps blocked the leader for more than ${maxMs} ms`;

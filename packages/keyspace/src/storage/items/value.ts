@@ -19,7 +19,10 @@ export function textItem(prefix: string, key: string, item: KvItem): SnapshotIte
   return { key: concatLatin1(prefix, key), value: writer.raw(text).finish() };
 }
 
-/** Decodes the cursor's current value as a string with an optional expiry. @throws DecodeError */
+/**
+ * Decodes the cursor's current value as a string with an optional expiry.
+ * @throws DecodeError
+ */
 export function decodeText(item: ItemCursor): KvItem {
   const at = currentExpiry(item);
   return at === null
@@ -47,7 +50,10 @@ export function currentValue({ valueBytes, valueFrom, valueTo }: ItemCursor): Ui
   return new Uint8Array(valueBytes.buffer, valueBytes.byteOffset + valueFrom, valueTo - valueFrom);
 }
 
-/** Returns the expiry of the cursor's current string; null means never. @throws DecodeError if the value is invalid. */
+/**
+ * Returns the expiry of the cursor's current string; null means never.
+ * @throws DecodeError if the value is invalid.
+ */
 export function currentExpiry(item: ItemCursor): KvInteger | null {
   const { valueBytes: bytes, valueFrom: from } = item;
   const length = item.valueTo - from;

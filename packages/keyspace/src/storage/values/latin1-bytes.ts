@@ -53,7 +53,10 @@ export function writeText(bytes: HostBuffer, text: string, at: number): void {
   else for (let i = 0; i < length; i++) bytes[at + i] = text.charCodeAt(i);
 }
 
-/** Returns the size of a varint: 1 byte up to 127, 2 up to 16,383, and so on. @throws RangeError above 2^53 - 1. */
+/**
+ * Returns the size of a varint: 1 byte up to 127, 2 up to 16,383, and so on.
+ * @throws RangeError above 2^53 - 1.
+ */
 export function varintBytes(value: number): number {
   if (value < 0x80) return 1;
   // For an infinite value, both this loop and the writer's loop would run forever.
@@ -174,7 +177,10 @@ const WINDOW_BYTES = 256;
 /** The strings that {@link Latin1Reader.word} has last returned, by a hash of their bytes. */
 const wordCache = new Array<string>(256).fill('');
 
-/** Reads what {@link Latin1Writer} wrote. @throws DecodeError on anything else. */
+/**
+ * Reads what {@link Latin1Writer} wrote.
+ * @throws DecodeError on anything else.
+ */
 export class Latin1Reader {
   readonly #bytes: HostBuffer;
   #at = 0;

@@ -144,7 +144,10 @@ export function additionError({
   return null;
 }
 
-/** Adds jobs as `enqueue` and `putlinked` describe. @param run see `JobNotes`. */
+/**
+ * Adds jobs as `enqueue` and `putlinked` describe.
+ * @param run see `JobNotes`.
+ */
 export function addJobs(
   system: Database,
   command: EnqueueFields,

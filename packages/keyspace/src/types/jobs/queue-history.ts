@@ -124,7 +124,10 @@ export class QueueHistory {
     return events;
   }
 
-  /** Retains the outcome of a job that sets `keepResultMs`. @param result the job's result, or null if the worker could not send it. */
+  /**
+   * Retains the outcome of a job that sets `keepResultMs`.
+   * @param result the job's result, or null if the worker could not send it.
+   */
   keepOutcome(
     { id, attempt, header }: JobRecord,
     state: 'completed' | 'cancelled',

@@ -76,7 +76,10 @@ export class RunLog {
     this.#getPart('unfinished').set(packedText(id) + jobId, REPLACED);
   }
 
-  /** Records the end of a job. @param run `run` of the job's notes. */
+  /**
+   * Records the end of a job.
+   * @param run `run` of the job's notes.
+   */
   ended(run: string, jobId: string, outcome: 'completed' | 'dead' | 'cancelled', reason: string): void {
     const { id, at } = decodeRunNote(run);
     const [unfinished, field] = [this.#getPart('unfinished'), packedText(id) + jobId];

@@ -268,7 +268,10 @@ export class StreamDraft extends Stream {
     return true;
   }
 
-  /** Removes members. @param ranges are in order, and do not overlap. */
+  /**
+   * Removes members.
+   * @param ranges are in order, and do not overlap.
+   */
   remove(ranges: readonly RankRange[]): void {
     const count = ranges.reduce((sum, each) => sum + lengthOf(each), 0);
     if (count === 0) return;

@@ -34,7 +34,10 @@ export class ChunkBatches implements ChunkMemory {
     }
   }
 
-  /** Waits for the previous batch, and then starts to write this one. @throws the error of the previous batch. */
+  /**
+   * Waits for the previous batch, and then starts to write this one.
+   * @throws the error of the previous batch.
+   */
   *write(): Steps<void> {
     yield* this.#awaitWrite();
     const chunks = this.#chunks;

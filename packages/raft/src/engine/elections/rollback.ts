@@ -4,8 +4,7 @@ import { becomeFollower, stepDown } from './election.ts';
 
 /**
  * Puts this node in doubt (it may have lost acknowledged entries) because a peer has shown that its data directory was rolled back. Queued
- * votes that are not marked as doubtful
- * are dropped.
+ * votes that are not marked as doubtful are dropped.
  *
  * @param reporter the peer, if it is in this group. An election then needs that peer's vote too, because the lost entries may have made that
  * peer a voter.

@@ -11,10 +11,10 @@ import { renewLease } from './lease.ts';
  * time is at or before that index.
  *
  * A leader gets a bound from each heartbeat round that a quorum answers. The answers prove that it was the leader when the round began, so
- * its commit index was
- * current then (Thesis §6.4). A follower cannot use the time at which it received the heartbeat, because the round began earlier. It uses
- * the time of one of its own replies instead: if the leader received that reply before it began a round, then the round began after the
- * reply was sent, on any clock. Each heartbeat therefore names the receiver's last reply before the round, and the newest confirmed round.
+ * its commit index was current then (Thesis §6.4). A follower cannot use the time at which it received the heartbeat, because the round
+ * began earlier. It uses the time of one of its own replies instead: if the leader received that reply before it began a round, then
+ * the round began after the reply was sent, on any clock. Each heartbeat therefore names the receiver's last reply before the round,
+ * and the newest confirmed round.
  */
 
 /**

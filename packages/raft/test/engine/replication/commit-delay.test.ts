@@ -16,7 +16,10 @@ function createLeader(): EngineHarness {
   return harness;
 }
 
-/** Commits a command. @returns the messages that the leader sends at the end of that event loop turn. */
+/**
+ * Commits a command.
+ * @returns the messages that the leader sends at the end of that event loop turn.
+ */
 function commit(harness: EngineHarness, index: number, writers: readonly string[] = []): readonly Effect[] {
   harness.step({ type: 'propose', drafts: [command(`${index}`)], writers: writers.map((name) => key(name)) });
   harness.completeAllWrites();

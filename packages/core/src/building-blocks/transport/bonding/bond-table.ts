@@ -40,18 +40,17 @@ export function keyOfPeer(peer: PeerIdentity): MemberKey {
  * Holds one group's bonds, and ensures that there is at most one per (id, incarnation).
  *
  * A node continues an outgoing handshake only if it has no bond with the peer. The node's proof identifies the last bond with that peer
- * whose end the node has seen. So
- * if an authenticated opener finds that the acceptor still has a bond, there are two cases. Either both dialled at once, and the dial of
- * the node with the lower key wins. Or the bond has died on the opener's side, and is replaced.
+ * whose end the node has seen. So if an authenticated opener finds that the acceptor still has a bond, there are two cases. Either both
+ * dialled at once, and the dial of the node with the lower key wins. Or the bond has died on the opener's side, and is replaced.
  *
  * A different process with the same identity is either a restart, whose old bond will soon time out, or runs on a copied directory. The new
  * process is rejected while the old process is pinged. If the old process answers, both are running, and the new process must learn that
- * reliably. Anyone can
- * refuse a handshake, so a refusal cannot be trusted. The reason is therefore sent in a bond's end frame, which requires authentication.
+ * reliably. Anyone can refuse a handshake, so a refusal cannot be trusted. The reason is therefore sent in a bond's end frame, which
+ * requires authentication.
  *
  * The peer of an attempt (an outgoing handshake) is not authenticated yet, and may be an impostor. An attempt therefore has priority only
- * for a limited time, and
- * then yields to a second competing handshake. An honest attempt needs just one more message, and has finished by then.
+ * for a limited time, and then yields to a second competing handshake. An honest attempt needs just one more message, and has finished
+ * by then.
  */
 export class BondTable {
   readonly #bonds = new Map<MemberKey, BondChannel>();

@@ -44,7 +44,10 @@ export class LinkPulses {
     return new Pulse((pulse, everyMs) => this.#activate(channel, pulse, everyMs));
   }
 
-  /** Handles a pulse from the peer. @throws DecodeError if it is malformed. */
+  /**
+   * Handles a pulse from the peer.
+   * @throws DecodeError if it is malformed.
+   */
   received(body: Uint8Array): void {
     const reader = new ByteReader(body);
     if (reader.u8() !== VERSION) return;
@@ -59,7 +62,10 @@ export class LinkPulses {
     this.#host.answer(encode(sequence, objections));
   }
 
-  /** Handles the peer's answer to a pulse. @throws DecodeError if it is malformed, or answers a pulse that was never sent. */
+  /**
+   * Handles the peer's answer to a pulse.
+   * @throws DecodeError if it is malformed, or answers a pulse that was never sent.
+   */
   answered(body: Uint8Array): void {
     const reader = new ByteReader(body);
     if (reader.u8() !== VERSION) return;

@@ -23,7 +23,10 @@ export function sameProcess(a: PeerIdentity, b: PeerIdentity): boolean {
   return sameMember(a, b) && a.boot === b.boot;
 }
 
-/** Returns the group's keys. @throws RangeError if the number of keys or the length of a key is invalid, which is the caller's mistake. */
+/**
+ * Returns the group's keys.
+ * @throws RangeError if the number of keys or the length of a key is invalid, which is the caller's mistake.
+ */
 export function keysOf(credentials: BondCredentials): readonly Uint8Array[] {
   const keys = credentials.keys();
   if (keys.length < 1 || keys.length > MAX_KEYS) {
@@ -37,7 +40,10 @@ export function keysOf(credentials: BondCredentials): readonly Uint8Array[] {
   return keys;
 }
 
-/** Returns the ids of a group, without duplicates. @throws RangeError if there is none. */
+/**
+ * Returns the ids of a group, without duplicates.
+ * @throws RangeError if there is none.
+ */
 export function groupsOf(credentials: BondCredentials): readonly GroupId[] {
   const groups = [...new Set(credentials.groups())].slice(0, MAX_GROUP_IDS);
   if (groups.length === 0) throw new RangeError('a group needs at least one id');
@@ -61,7 +67,10 @@ export function refuseOneself(local: PeerIdentity, peer: PeerIdentity): void {
   );
 }
 
-/** Refuses a peer of another cluster. An uninitialized node has no cluster yet. @throws BondRefused `WRONG_CLUSTER`. */
+/**
+ * Refuses a peer of another cluster. An uninitialized node has no cluster yet.
+ * @throws BondRefused `WRONG_CLUSTER`.
+ */
 export function refuseForeign(local: PeerIdentity, peer: PeerIdentity): void {
   if (local.cluster === null || peer.cluster === null || local.cluster === peer.cluster) return;
   throw new BondRefused(
@@ -71,7 +80,10 @@ export function refuseForeign(local: PeerIdentity, peer: PeerIdentity): void {
   );
 }
 
-/** Returns the highest group protocol version that both peers support. @throws BondRefused `VERSION_MISMATCH` if there is none. */
+/**
+ * Returns the highest group protocol version that both peers support.
+ * @throws BondRefused `VERSION_MISMATCH` if there is none.
+ */
 export function commonProtocol(local: PeerIdentity, peer: PeerIdentity): number {
   const highest = Math.min(local.protocol.max, peer.protocol.max);
   if (highest >= Math.max(local.protocol.min, peer.protocol.min)) return highest;

@@ -187,7 +187,10 @@ export function writeRefusal(writer: ByteWriter, code: Refusal['code'], detail: 
   writer.u8(REFUSAL_CODES.indexOf(code)).text(text);
 }
 
-/** Reads an untrusted code and detail, and makes the detail safe to log. @throws DecodeError if they are malformed. */
+/**
+ * Reads an untrusted code and detail, and makes the detail safe to log.
+ * @throws DecodeError if they are malformed.
+ */
 export function readRefusal(reader: ByteReader): { code: Refusal['code']; detail: string } {
   const at = reader.offset;
   const code = REFUSAL_CODES[reader.u8()];
