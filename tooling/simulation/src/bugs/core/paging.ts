@@ -76,7 +76,7 @@ export const PAGING_BUGS: readonly Bug[] = [
   ...pagedSeedBugs(/a read error|^an unverified state is never used:/, {
     'caught-read-error': {
       what: 'A handler that catches a failed read hides it',
-      seed: 12,
+      seed: 14,
       marks: { 'damage-flag': 'null' },
     },
     'caught-initial-read-error': {
@@ -101,7 +101,7 @@ export const PAGING_BUGS: readonly Bug[] = [
   ...pagedSeedBugs(/^no machine fails:/, {
     'read-error-fails-command': {
       what: 'A failed read counts as a failure of the command, which becomes skippable',
-      seed: 2,
+      seed: 3,
       marks: { 'damage-is-no-failure': 'false' },
     },
   }),
