@@ -42,7 +42,10 @@ export function checkOptions<Options extends object>(
   }
 }
 
-/** @throws TypeError if `list` is not an array, or `isValid` rejects one of its items. @param items describes the items, for the message. */
+/**
+ * @throws TypeError if `list` is not an array, or `isValid` rejects one of its items.
+ * @param items describes the items, for the message.
+ */
 export function checkList<Item>(
   method: string,
   list: readonly Item[],

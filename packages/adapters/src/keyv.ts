@@ -194,8 +194,9 @@ export class SmaltiKeyvStore extends KeyvStore {
 /**
  * A store for Keyv 5. It leaves `setMany` and `deleteMany` to Keyv, which calls `set` or `delete` for all keys concurrently.
  *
- * Keyv 5 prefixes its keys, so its namespaces can share a store that has not been written to yet. They then use the map of the last
- * namespace, and `clear`, `iterator` and keys without a prefix fail.
+ * Keyv 5 prefixes its keys, so several namespaces can share one store if all are set up before the first write. All entries then go into
+ * the map of the namespace that was set last. On such a shared store, `clear` and `iterator` fail, and so does a call whose key has no
+ * prefix.
  */
 export class SmaltiKeyv5Store extends KeyvStore {
   /** Keyv 5 offers its iterator only if the store's `dialect` is on a hard-coded list. */

@@ -34,12 +34,12 @@ export interface SocketIoAdapterOptions {
    */
   readonly heartbeatTimeout?: number;
   /**
-   * How many namespaces of one client get two subscriptions of their own. The others share two, on which servers of release 0.3.0 do not
-   * reach them. Default 256 on a client, and no limit on a member.
+   * How many Socket.IO namespaces get topics of their own, at the cost of two subscriptions each. Any further namespaces share one pair of
+   * topics, and receive no messages from servers of release 0.3.0. Default 256 on a client, and no limit on a member.
    *
    * The messages of those other namespaces are published twice, and reach every server that has such a namespace. The shared topics need a
-   * ticket for all namespaces, such as `socket.io#/*`. If a client's ticket grants only some, raise this option instead, up to 512, which
-   * takes all of the client's 1,024 subscriptions.
+   * ticket for all namespaces, such as `socket.io#/*`. If a client's ticket grants only some namespaces, raise this option so that none has
+   * to share. A value of 512 can use all of the client's 1,024 subscriptions.
    */
   readonly maxOwnTopics?: number;
   /** Receives an error when a message may have been lost. By default it becomes a process warning, at most every ten seconds. */
@@ -91,13 +91,13 @@ interface AdapterContext {
  * Broadcasts, rooms, acknowledgements, `fetchSockets`, `socketsJoin`, `socketsLeave`, `disconnectSockets` and `serverSideEmit` work across
  * servers. Data travels as JSON, and binary values arrive as Buffers.
  *
- * - Each message arrives at most once, in the order in which its server has sent it. A server misses it if it is cut off, or has fallen
- *   about 8 MiB behind.
+ * - Each message arrives at most once, in the order in which its server has sent it. A server misses messages while it is cut off, or has
+ *   fallen about 8 MiB behind.
  * - `fetchSockets` and `serverSideEmitWithAck` first wait up to five seconds for a new or reconnected server to find the others, so later
  *   messages can overtake them.
  * - A server keeps delivering to its own sockets while Smalti is unreachable. If its client is reconnecting or has failed, requests and
- *   acknowledgements fail unless they are `local`. A member that is cut off covers only the servers that it still reaches, after
- *   `heartbeatTimeout`.
+ *   acknowledgements fail unless they are `local`. If the server is a member that has been cut off for `heartbeatTimeout`, its requests
+ *   include only the servers that it can still reach.
  *
  * @throws TypeError for an invalid argument.
  */

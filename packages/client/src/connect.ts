@@ -15,7 +15,7 @@ export interface ConnectOptions extends CallOptions {
   readonly password?: string | undefined;
   /**
    * A ticket, or a function that fetches one. The client calls the function again before the ticket expires, and installs the new ticket
-   * without reconnecting. A connection waits up to 8 seconds for a call before it calls the function again.
+   * without reconnecting. While connecting, the client waits up to 8 seconds for the function's result, and then calls the function again.
    *
    * If the function throws, the client keeps trying. A connection or call that gets no ticket in time fails with `OFFLINE`, whose `cause`
    * is the function's error.
@@ -84,7 +84,7 @@ export function connectSmalti<Command, Query, Result>(
  *   missing or refused, `VERSION_MISMATCH` if the nodes run another state machine or protocol version, or `ABORTED` if `signal` aborts.
  * @example
  * ```ts
- * import { connectSmalti } from '@smalti/client';
+ * import { connectSmalti } from 'smalti/client';
  *
  * await using smalti = await connectSmalti(['ws://a:8001', 'ws://b:8001']);
  * await smalti.queue('mails').put({ to: 'ada' });

@@ -82,7 +82,10 @@ export class Connection {
     });
   }
 
-  /** Resolves when a node has accepted the client. @throws SmaltiError `OFFLINE`, `ABORTED`, or the refusal of the nodes. */
+  /**
+   * Resolves when a node has accepted the client.
+   * @throws SmaltiError `OFFLINE`, `ABORTED`, or the refusal of the nodes.
+   */
   async open({ signal, timeoutMs = DEFAULT_CALL_TIMEOUT_MS }: CallOptions): Promise<this> {
     const { link } = this;
     if (signal?.aborted !== true) link.start();

@@ -22,8 +22,9 @@ const callCodec = {
 };
 
 /**
- * A client of a service from `defineService` knows only the service's type. The nodes check the name and the input of each call. So the
- * functions cannot be listed, and a command or query with the name `then` or `toJSON` has none.
+ * A client of a service from `defineService` knows only the service's type. The nodes check the name and the input of each call. You
+ * therefore cannot enumerate the functions of `commands` and `queries`. These objects have no function for a handler named `then` or
+ * `toJSON`.
  */
 export class ServiceClient<Commands, Queries> extends MachineClient<MachineQuery, MachineQuery, unknown> {
   /** Each function sends its command like {@link execute}. Internal commands are left out, because the nodes deny them. */
@@ -40,13 +41,14 @@ export class ServiceClient<Commands, Queries> extends MachineClient<MachineQuery
    * `live.NAME(input, { signal })` returns an async iterator over the results of a query, until the signal aborts or this client closes.
    * The first result is linearizable. Each later one is the newest after a change, so a slow reader skips results.
    *
-   * The iterator continues on another node after a failover, and never goes back in time. It counts as a subscription, and throws if the
-   * query fails or the ticket stops allowing it. In a test cluster, wait for a result with `cluster.run(results.next())`.
+   * The iterator continues on another node after a failover, and never yields an older result after a newer one. It counts against the
+   * client's [limit on subscriptions](docs/reference/client.md#limits). It throws if the query fails or the ticket stops allowing it. In a
+   * test cluster, wait for a result with `cluster.run(results.next())`.
    */
   readonly live: LiveQueriesOf<Queries, Pick<CallOptions, 'signal'>>;
   /**
-   * `stores.NAME(input)` returns the {@link LiveStore} of a query, for a page. An error does not end a store: the next result replaces it.
-   * Equal inputs share one store and one subscription. The call sends nothing, so a component may make it in every render.
+   * `stores.NAME(input)` returns the {@link LiveStore} of a query, for a page. An error does not end a store: the next result replaces the
+   * error. Equal inputs share one store and one subscription. The call sends nothing, so a component may make it in every render.
    */
   readonly stores: {
     readonly [Name in keyof Queries]: CallFunction<

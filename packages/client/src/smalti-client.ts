@@ -24,17 +24,8 @@ export class SmaltiClient extends Collections implements AsyncDisposable {
    * Resolves with the reason when this client gives up. Every call, watch, subscription, worker, election and schedule then throws that
    * reason, and the signals of locks and running jobs abort. To go on, call `connectSmalti` again.
    *
-   * A client gives up at the first refusal of an expired ticket that was given as a string. Otherwise the nodes must have refused at least
-   * six attempts in a row, and every attempt for this long:
-   *
-   * - 1 s for any refusal of the first connection;
-   * - 5 s for `WRONG_CLUSTER`, as after a restore;
-   * - 30 s for `DENIED` or `VERSION_MISMATCH`, as after a password change;
-   * - 5 minutes for `DENIED` if the ticket function has returned HTML, JSON or a sentence.
-   *
-   * An attempt that reaches no node, or whose ticket function throws, starts the count again, because waiting may help. A client with a
-   * wrong password therefore stays `reconnecting` while one of its addresses is down. Its `reason`, its warnings and the timeouts of its
-   * calls name the refusal.
+   * A client [gives up](docs/reference/client.md#when-a-client-gives-up) when the nodes keep refusing it, as after a password change or a
+   * restore. It keeps trying while the nodes are only unreachable.
    *
    * The promise never settles if the client is closed first.
    */

@@ -23,7 +23,10 @@ export function fromCharCodes(units: Uint8Array | Uint16Array, from = 0, to = un
   return chunks.join('');
 }
 
-/** Returns the bytes of a binary string. @param bytes receives them, and is a new array by default. */
+/**
+ * Returns the bytes of a binary string.
+ * @param bytes receives them, and is a new array by default.
+ */
 export function binaryToBytes(binary: string, bytes: Uint8Array = new Uint8Array(binary.length)): Uint8Array {
   for (let i = 0; i < binary.length; i++) bytes[i] = binary.charCodeAt(i);
   return bytes;
@@ -52,7 +55,10 @@ export function encodeText(text: string): string {
   return fromCharCodes(bytes, 0, length);
 }
 
-/** Decodes the result of {@link encodeText}. @throws RangeError for any other binary string. */
+/**
+ * Decodes the result of {@link encodeText}.
+ * @throws RangeError for any other binary string.
+ */
 export function decodeText(binary: string): string {
   if (!NON_ASCII.test(binary)) return binary;
   const units = new Uint16Array(binary.length);

@@ -145,7 +145,10 @@ function tryRunSchema(target: CallTarget, value: unknown): SchemaOutput {
   }
 }
 
-/** @param shown selects what an error shows of the issues. @throws whatever the schema throws. */
+/**
+ * @param shown selects what an error shows of the issues.
+ * @throws whatever the schema throws.
+ */
 function runSchema(target: CallTarget, value: unknown, shown: typeof plainIssues): SchemaOutput {
   const validated = validate(target, value, shown);
   return 'value' in validated ? tryEncode(target, validated.value) : validated;

@@ -26,7 +26,7 @@ export function mapOf<V>(): MapDeclaration<V> {
  * @throws SmaltiError `BAD_OPTION` if the declaration is invalid.
  * @example
  * ```ts
- * import { defineMachine, mapOf } from '@smalti/machine';
+ * import { defineMachine, mapOf } from 'smalti';
  *
  * export const votes = defineMachine({
  *   name: 'example.com/votes',

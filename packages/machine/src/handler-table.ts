@@ -63,7 +63,10 @@ const MAX_ACTION_OPTION = 2 ** 31 - 1;
 const MACHINE_NAME_PATTERN = /^[\x21-\x7e]{1,128}$/;
 export const MEMBER_NAME_PATTERN = /^[\p{L}_$][\p{L}\p{N}_$.:-]{0,127}$/u;
 
-/** Checks a declaration, also for programs without type checking. @throws SmaltiError `BAD_OPTION`. */
+/**
+ * Checks a declaration, also for programs without type checking.
+ * @throws SmaltiError `BAD_OPTION`.
+ */
 export function createHandlerTable(
   definer: 'defineMachine' | 'defineService',
   declaration: object,

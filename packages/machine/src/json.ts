@@ -50,7 +50,10 @@ export function toTagged(value: unknown): unknown {
   return json;
 }
 
-/** Reverses {@link toTagged} for parsed JSON. @throws TypeError with the path of an invalid tag, or if the value is nested too deeply. */
+/**
+ * Reverses {@link toTagged} for parsed JSON.
+ * @throws TypeError with the path of an invalid tag, or if the value is nested too deeply.
+ */
 export function fromTagged(json: unknown): unknown {
   return readValue(json, []);
 }

@@ -118,7 +118,10 @@ export class Overlay {
     return { rank, isInView: value !== undefined };
   }
 
-  /** Returns the nearest change from `key` on, in the given direction. @param isPast true to exclude `key` itself. */
+  /**
+   * Returns the nearest change from `key` on, in the given direction.
+   * @param isPast true to exclude `key` itself.
+   */
   nextChange(key: string, isPast: boolean, reverse: boolean): readonly [string, Change] | undefined {
     for (const entry of this.#changes.entries(key, reverse)) if (!isPast || entry[0] !== key) return entry;
     return undefined;

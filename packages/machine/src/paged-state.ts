@@ -183,7 +183,10 @@ class ViewCursor {
   #rank: number;
   #item: { readonly rank: number; readonly entry: readonly [key: string, value: string] } | undefined;
 
-  /** Starts at `key`, which need not exist. @param isPast true to exclude `key` itself. */
+  /**
+   * Starts at `key`, which need not exist.
+   * @param isPast true to exclude `key` itself.
+   */
   constructor(overlay: Overlay, key: string, isPast: boolean, reverse: boolean) {
     const { rank, isInView } = overlay.seekInView(key);
     this.view = overlay.view;

@@ -8,8 +8,7 @@ import { PagedState } from './paged-state.ts';
  *
  * @example
  * ```ts
- * import { bytesCodec, type SnapshotStateMachine } from '@smalti/core';
- * import { PagedStore } from '@smalti/machine';
+ * import { bytesCodec, PagedStore, type SnapshotStateMachine } from 'smalti';
  *
  * // A command adds its bytes to a set, and a query returns them if they are in it.
  * export function byteSet(): SnapshotStateMachine<Uint8Array, Uint8Array, Uint8Array> {
@@ -40,7 +39,10 @@ import { PagedState } from './paged-state.ts';
 export class PagedStore {
   readonly #state = new PagedState();
 
-  /** Returns a snapshot for {@link install}. It has the view's items and takes over the view, or is empty if `view` is null. */
+  /**
+   * Returns a snapshot for {@link install}. The snapshot has the items of `view`, and takes ownership of `view`. If `view` is null, the
+   * snapshot is empty.
+   */
   static snapshotOf(view: CheckpointView | null): Snapshot {
     return new PagedState(view);
   }
@@ -71,7 +73,7 @@ export class PagedStore {
     return this.#state.put(fromCharCodes(key), undefined);
   }
 
-  /** Deletes the keys `from`, inclusive, to `to`, exclusive, without reading them. */
+  /** Deletes the keys in the range from `from` (inclusive) to `to` (exclusive), without reading them. */
   clear(from: Uint8Array, to: Uint8Array): void {
     this.#state.clear(fromCharCodes(from), fromCharCodes(to));
   }
@@ -82,7 +84,10 @@ export class PagedStore {
       yield { key: binaryToBytes(key), value: binaryToBytes(value) };
   }
 
-  /** Returns a snapshot in O(1). When the runtime calls its `stored`, this store drops the changes up to that snapshot from memory. */
+  /**
+   * Returns a snapshot in O(1). When the runtime calls the snapshot's `stored` method, this store frees the memory of the changes that the
+   * snapshot includes.
+   */
   capture(): Snapshot & Required<Pick<Snapshot, 'spans' | 'stored'>> {
     return this.#state.capture();
   }

@@ -98,18 +98,18 @@ export interface MachineDeclaration<State, Commands, Queries> {
   /**
    * The newest machine version that this code supports. Raise it whenever you add or change a command. Default: 1.
    *
-   * Declare a new command under its version, as `run: { 2: handler }`. A call of it waits for that version to become active, up to ten
-   * seconds on a member and two on a client, and is then rejected.
+   * Declare a new command under its version, as `run: { 2: handler }`. A call of the new command waits for that version to become active.
+   * The call is rejected if that takes more than ten seconds on a member, or two seconds on a client.
    *
-   * A plain function counts as version 1. A leader that lacks such a command refuses the call with `ENCODING`, and if the leader has it,
-   * the members that lack it stop applying entries.
+   * Do not add a command as a plain function, which counts as version 1. During the deploy, a leader with the old code would refuse the
+   * call with `ENCODING`. A leader with the new code would log it, and the members with the old code would stop applying entries.
    */
   readonly version?: number;
   /**
    * The oldest machine version that this code supports. Default: 1.
    *
-   * Once no log, checkpoint or backup needs a version, raise this number and delete the handlers that were replaced. A new group of
-   * several members also starts at this version, and switches moments later.
+   * Once no log, checkpoint or backup needs a version, raise this number and delete the handlers that were replaced. A new group of several
+   * members also starts at this version, and moves to `version` moments later.
    */
   readonly oldestVersion?: number;
   /**
@@ -186,7 +186,10 @@ export interface MachineQuery {
 
 /** A call of a command, with its input validated and encoded. */
 export interface MachineCommand extends MachineQuery {
-  /** The machine version that introduced the command. It is logged, so that code without the command can reject it too. */
+  /**
+   * The machine version that introduced the command. The log entry includes this number, so that a replica whose code lacks the command can
+   * also reject a call that came too early.
+   */
   readonly since: number;
 }
 

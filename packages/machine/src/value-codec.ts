@@ -193,7 +193,10 @@ export class ValueReader extends ByteReader {
     return floatView.getFloat64(0);
   }
 
-  /** Reads length-prefixed WTF-8. @param isNeeded false if the caller discards the text. */
+  /**
+   * Reads length-prefixed WTF-8.
+   * @param isNeeded false if the caller discards the text.
+   */
   wtf8(isNeeded = true): string {
     const length = this.varint();
     const from = this.offset;

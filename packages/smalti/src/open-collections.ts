@@ -30,8 +30,8 @@ export interface CollectionsPlatform {
  * Returns the typed API for a group that the program has joined itself with `composeNode` or `createNode`. Create `machine` with
  * `new KvMachine()` from `@smalti/keyspace`, and join with the same instance. Most programs use `openSmalti` instead.
  *
- * Stored schedules fire, and unneeded results of batches are dropped, while the leader is a process that has made this call. So make
- * it on every voter.
+ * Call this function on every voter. A leader that has not called it neither fires stored schedules nor drops the unneeded results of
+ * batches.
  */
 export function openCollections(
   group: KvGroup,

@@ -17,16 +17,16 @@ const loadProtocols = async () => (await import('@smalti/server')).protocols;
  * The options decide whether it uses the disk and the network:
  *
  * - `openSmalti()` keeps its own data in memory. It opens no port, and needs no key.
- * - `openSmalti({ data })` also opens no port, and keeps the data in a directory, which starts below 1 MB.
+ * - `openSmalti({ data })` also opens no port, and keeps the data in a directory, whose initial size is below 1 MB.
  * - `openSmalti({ data, listen, key })` can replicate to other processes. With `peers` it forms a group with them, and with `join` it
  *   enters an existing one. With neither, it is a group of one.
  *
  * A `data`, `listen` or `password` that is present but `undefined`, such as `data: process.env.DATA`, is refused with `BAD_OPTION`. So an
  * unset variable cannot turn off the disk, the port or authentication.
  *
- * @throws SmaltiError `BAD_OPTION` if an option is invalid, `ADDRESS_IN_USE` if a port is taken, a `STORAGE_*`
- *   code if the data directory cannot be used, or `ABORTED` if `signal` aborts. After an error, nothing is left
- *   open, except that an aborted start keeps its directory and ports until a pending `open` of the state machine has settled.
+ * @throws SmaltiError `BAD_OPTION` if an option is invalid, `ADDRESS_IN_USE` if a port is taken, a `STORAGE_*` code if the data directory
+ *   cannot be used, or `ABORTED` if `signal` aborts. After an error, nothing is left open. As an exception, an aborted start keeps its
+ *   directory and ports until a pending `open` of the state machine has settled.
  */
 export function openSmalti(options?: Partial<MemberOptions> & { readonly machine?: never }): Promise<Smalti>;
 /** Starts this process as a member of a group that runs a service from `defineService`, with typed commands and queries. */

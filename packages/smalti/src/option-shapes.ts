@@ -1,7 +1,10 @@
 import { type CallOptions, readOptions } from '@smalti/collections/backend';
 import { checkOptionsObject } from '@smalti/core/internal';
 
-/** Checks the shapes of the options that a member passes on to its group, which checks their values. @throws SmaltiError `BAD_OPTION` */
+/**
+ * Checks the shapes of the options that a member passes on to its group, which checks their values.
+ * @throws SmaltiError `BAD_OPTION`
+ */
 export function checkShapes(
   where: string,
   options: CallOptions,

@@ -52,9 +52,9 @@ export class Smalti extends Collections implements AsyncDisposable {
   }
 
   /**
-   * Drains locks and jobs as {@link Collections.close} describes. It then transfers leadership if this process leads, answers the
-   * pending requests of its servers, and closes all ports and files. A caught-up learner takes over this process's vote, but an
-   * ephemeral learner never takes that of a durable member. The process stays a member unless it is `ephemeral`, and acknowledged writes are kept.
+   * Drains locks and jobs as {@link Collections.close} describes. It then transfers leadership if this process leads, answers the pending
+   * requests of its servers, and closes all ports and files. A caught-up learner takes over this process's vote, but an ephemeral learner
+   * never takes the vote of a durable member. The process stays a member unless it is `ephemeral`, and acknowledged writes are kept.
    */
   override async close(options?: CloseOptions): Promise<void> {
     await super.close(options);
@@ -62,9 +62,9 @@ export class Smalti extends Collections implements AsyncDisposable {
   }
 
   /**
-   * Leaves the group for good, and closes. A voter first hands its vote to a caught-up learner, and waits for such a learner unless the
-   * group has more
-   * voters than its target. Locks and jobs then drain as for `close`. To rejoin, the process needs an empty directory.
+   * Leaves the group for good, and closes. A voter first hands its vote to a caught-up learner. If there is none, the voter waits for one,
+   * unless the group already has more voters than its target. Locks and jobs then drain as for `close`. To rejoin, the process needs an
+   * empty directory.
    *
    * @throws SmaltiError `TIMEOUT` if no replacement was ready in time. The process then stays a member, and stays open.
    */

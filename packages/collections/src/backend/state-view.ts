@@ -58,7 +58,10 @@ export type ObservedQuery = Extract<
  * closed.
  */
 export interface Observation {
-  /** Returns undefined until the first result has arrived. @throws SmaltiError if the node has refused the query. */
+  /**
+   * Returns undefined until the first result has arrived.
+   * @throws SmaltiError if the node has refused the query.
+   */
   current(): KvResult | undefined;
   readonly changed: Listen;
   close(): void;
@@ -134,7 +137,10 @@ export interface LocalCopy extends Disposable {
   readonly version?: () => unknown;
   /** Fires after `version` has changed. */
   readonly changed?: Listen;
-  /** Returns the result of the subject's `content` query. @throws SmaltiError if the copy has failed. */
+  /**
+   * Returns the result of the subject's `content` query.
+   * @throws SmaltiError if the copy has failed.
+   */
   readonly read?: () => KvResult;
   close(): void;
 }

@@ -134,7 +134,10 @@ export function isIterable(value: unknown): value is Iterable<unknown> {
   return typeof value === 'object' && value !== null && Symbol.iterator in value;
 }
 
-/** @throws SmaltiError `BAD_OPTION` unless {@link isIterable} holds. @param items describes the items, for the message. */
+/**
+ * @throws SmaltiError `BAD_OPTION` unless {@link isIterable} holds.
+ * @param items describes the items, for the message.
+ */
 export function checkIterable<T>(
   where: string,
   option: string,

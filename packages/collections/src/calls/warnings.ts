@@ -31,7 +31,10 @@ export function warnOnce(
   logger.warn(`${where}: ${text}. This is logged once for each collection`);
 }
 
-/** Warns of a key that was built from a missing value or from an object. @param effect completes "so". */
+/**
+ * Warns of a key that was built from a missing value or from an object.
+ * @param effect completes "so".
+ */
 export function warnOfAccidentalKey(at: WarningSubject, option: string, key: string, effect: string): void {
   const [found] = STRINGIFIED_BY_MISTAKE.exec(key) ?? [];
   if (found !== undefined)

@@ -282,9 +282,11 @@ export class Collections {
    *
    * - Each run waits for the earlier ones, as does any job that you put into the queue. A run whose process has crashed holds up the next
    *   ones until its lease ends, after 30 seconds by default.
-   * - A process runs nothing else of the schedule until a handler that exceeded `timeLimitMs` has ended, unless `onTimeLimit` is `abandon`.
+   * - If a handler exceeds `timeLimitMs`, its process starts no other run of the schedule until that handler has ended.
+   *   `onTimeLimit: 'abandon'` turns this wait off.
    * - A name stands for one schedule. Declaring it twice in one process logs a warning.
-   * - While memory is full, a schedule still starts and fires, on a bounded reserve, so it can clean up.
+   * - While memory is full, a schedule still starts and fires, within the [memory reserve](docs/reference/memory.md#the-reserve), so that
+   *   its handler can delete data.
    * - A ticket needs `put` and `work` on the queue.
    *
    * @example
@@ -323,7 +325,7 @@ export class Collections {
 
   /**
    * Adds a run of a declared schedule now, whatever its `overlap` is, and returns `{ id, changed, at }` with the id of its job. The run
-   * waits for earlier ones, and the occurrences stay as they are.
+   * waits for earlier ones, and the schedule's regular times do not change.
    *
    * @throws SmaltiError `REJECTED` if the schedule does not exist, or before state machine version 5.
    */
@@ -480,7 +482,8 @@ export class Collections {
    * still running keeps its lock or job until the lease ends. An interrupted job runs again, and is charged neither a failure nor a lost
    * lease.
    *
-   * If all members close at once, the last cannot acknowledge its jobs. That is logged, and the jobs run again after the restart.
+   * If all members close at once, the last one has no majority, and cannot acknowledge its jobs. That is logged, and the jobs run again
+   * after the restart.
    *
    * @example
    * ```ts

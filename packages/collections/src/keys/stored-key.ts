@@ -47,37 +47,58 @@ export class StoredKey {
     this.#memberLabel = `a key of ${this.where}`;
   }
 
-  /** Encodes a key within the collection, such as the key of a map entry. @throws SmaltiError `BAD_OPTION` */
+  /**
+   * Encodes a key within the collection, such as the key of a map entry.
+   * @throws SmaltiError `BAD_OPTION`
+   */
   member(key: Name): string {
     return toStored(key, this.#memberLabel);
   }
 
-  /** Encodes one key or several. @throws SmaltiError `BAD_OPTION` */
+  /**
+   * Encodes one key or several.
+   * @throws SmaltiError `BAD_OPTION`
+   */
   members(keys: Name | readonly Name[]): string[] {
     return toList(keys).map((key) => this.member(key));
   }
 
-  /** Checks and normalizes options. @throws SmaltiError `BAD_OPTION` */
+  /**
+   * Checks and normalizes options.
+   * @throws SmaltiError `BAD_OPTION`
+   */
   options<Options extends object>(options: Options, known: OptionNames<Options>): Options {
     return readOptions(this.where, options, known);
   }
 
-  /** Checks options, and returns those that are passed on to the group. @throws SmaltiError `BAD_OPTION` */
+  /**
+   * Checks options, and returns those that are passed on to the group.
+   * @throws SmaltiError `BAD_OPTION`
+   */
   callOf<Options extends CallOptions>(options: Options, known: OptionNames<Options>): CallOptions {
     return pickCallOptions(this.options(options, known));
   }
 
-  /** Checks that `option` is a whole number of at least `min`. @throws SmaltiError `BAD_OPTION` */
+  /**
+   * Checks that `option` is a whole number of at least `min`.
+   * @throws SmaltiError `BAD_OPTION`
+   */
   whole(option: string, value: number, min = Number.MIN_SAFE_INTEGER): number {
     return wholeNumber(this.where, option, value, min);
   }
 
-  /** Returns the option `ttlMs` in whole milliseconds. @throws SmaltiError `BAD_OPTION` */
+  /**
+   * Returns the option `ttlMs` in whole milliseconds.
+   * @throws SmaltiError `BAD_OPTION`
+   */
   ttlOf({ ttlMs }: { readonly ttlMs?: number }): number | undefined {
     return ttlMs === undefined ? undefined : this.whole('ttlMs', Math.ceil(ttlMs), 1);
   }
 
-  /** Checks the argument of `expire`, for which 0 is valid, and null removes the TTL. @throws SmaltiError `BAD_OPTION` */
+  /**
+   * Checks the argument of `expire`, for which 0 is valid, and null removes the TTL.
+   * @throws SmaltiError `BAD_OPTION`
+   */
   newTtl(ttlMs: number | null): number | null {
     return ttlMs === null ? null : this.whole('ttlMs', Math.ceil(toNumber(this.where, 'ttlMs', ttlMs)), 0);
   }
@@ -101,7 +122,10 @@ export class StoredKey {
     return { at: at.index, results: result.results };
   }
 
-  /** Runs a command whose result is the number of changes that it made. @param and further steps to apply in the same log entry. */
+  /**
+   * Runs a command whose result is the number of changes that it made.
+   * @param and further steps to apply in the same log entry.
+   */
   async change(command: KvPlainCommand, options: CallOptions, and: readonly KvStep[] = []): Promise<Changed> {
     const steps = [command, ...and];
     const all = and.length === 0 ? command : ({ op: 'transaction', conditions: [], steps } as const);
@@ -160,7 +184,10 @@ export class StoredKey {
     return (await this.look({ op: 'exists', keys: [this.key] }, options)).conditions[0] as Condition;
   }
 
-  /** Keeps a local copy of the collection. @param content the query that returns the whole collection. */
+  /**
+   * Keeps a local copy of the collection.
+   * @param content the query that returns the whole collection.
+   */
   async mirror<Snapshot>(
     type: FeedSubject['type'],
     content: KvQuery,

@@ -171,7 +171,10 @@ export class Values<V> {
     return stored;
   }
 
-  /** Encodes a value without validating it, to look it up. @throws SmaltiError `ENCODING` */
+  /**
+   * Encodes a value without validating it, to look it up.
+   * @throws SmaltiError `ENCODING`
+   */
   encoded(value: V): string {
     try {
       // These two codecs write UTF-8, which `toStored` can produce without an intermediate byte array.

@@ -24,8 +24,9 @@ export interface WatchOptions extends Pick<CallOptions, 'signal'> {
    *
    * - The `position` of a change resumes exactly after that change, in any process.
    * - A log index, such as `at`, begins after that write. If the write made several changes to the collection, they are all repeated.
-   * - 0 begins with the whole content, as a `lagged` event, or with `clear` if there is none. So does a position of another cluster, and a
-   *   position or index beyond the log, as after a restore.
+   * - 0 begins with the whole content, as a `lagged` event, or with `clear` if the collection is empty.
+   * - A position from another cluster is treated like 0. The same applies to a position or index beyond the end of the log, as after a
+   *   restore.
    */
   readonly from?: number | string;
   /** Receives the error for each value that cannot be decoded, and the watch skips that value. By default the error ends the loop. */
@@ -43,9 +44,10 @@ export interface Positioned {
   /**
    * The log index of the write. All changes of one write have the same index.
    *
-   * Store `position` rather than `at`, which names no cluster. A restore, `recover` and a restart of a node without `data` each create a
-   * new cluster, which uses the same indexes again. Once its log has passed an `at`, neither a watch nor `reaches` can detect that the
-   * index is foreign. The same holds for a `position` after a data directory was rolled back or copied.
+   * Store `position` rather than `at`, because an index does not identify its cluster. A restore, `recover` and a restart of a node without
+   * `data` each create a new cluster, which uses the same indexes again. Once the new log has grown past a stored `at`, neither a watch nor
+   * `reaches` can detect that the index came from the old cluster. Even a `position` cannot reveal that a data directory was rolled back or
+   * copied.
    */
   readonly at: number;
   /** An opaque text that identifies this change on every node of this cluster. Pass it as `from` to resume after it. */
@@ -61,8 +63,8 @@ export interface Cleared extends Positioned {
  * An event with the collection's whole content. It is sent instead of single changes when the reader has fallen too far behind, or when
  * the whole collection was replaced.
  *
- * A node keeps the last 65,536 changes of all collections, within 16 MiB. Before its first watch it keeps 4,096, within 1 MiB, and after a
- * restart none from before its last checkpoint.
+ * A node keeps the last 65,536 changes of all collections, within 16 MiB. Until the node serves its first watch, it keeps only 4,096
+ * changes, within 1 MiB. After a restart, it has no changes from before its last checkpoint.
  */
 export interface Lagged<State> extends Positioned {
   readonly type: 'lagged';

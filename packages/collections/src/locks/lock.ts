@@ -62,7 +62,8 @@ export class Lock {
   }
 
   /**
-   * Takes the lock if it is free and no caller waits for it. Otherwise it returns undefined. @throws SmaltiError if the group fails the request.
+   * Takes the lock if it is free and no caller waits for it. Otherwise it returns undefined.
+   * @throws SmaltiError if the group fails the request.
    *
    * @example
    * ```ts

@@ -12,7 +12,10 @@ export interface RateLimit {
 const RATE_LIMIT_OPTIONS: OptionNames<RateLimit> = { limit: true, windowMs: true };
 export const MAX_UNITS = 2 ** 32 - 1;
 
-/** Checks a rate. @throws SmaltiError `BAD_OPTION` */
+/**
+ * Checks a rate.
+ * @throws SmaltiError `BAD_OPTION`
+ */
 export function parseRateLimit(where: string, given: RateLimit): RateLimit {
   const read = readOptions(where, given, RATE_LIMIT_OPTIONS);
   const limit = wholeNumber(where, 'limit', toNumber(where, 'limit', read.limit), 1);

@@ -13,7 +13,7 @@ import { MAX_UNITS, parseRateLimit, type RateLimit } from './rate-limit.ts';
 /** The options of `consume`. */
 export interface ConsumeOptions extends CallOptions {
   /**
-   * The number of units, by default 1. A fraction is rounded up. A cost of 0 is always allowed and changes nothing, and one above the limit
+   * The number of units, by default 1. A fraction is rounded up. A cost of 0 is always allowed and changes nothing. A cost above the limit
    * is always denied. A negative cost or `NaN` throws `BAD_OPTION`.
    */
   readonly cost?: number;
@@ -60,8 +60,8 @@ interface Answer {
  * A rate limiter that all processes share. Each key has a fixed window, which opens with its first request. So up to twice the limit can
  * pass in a short time around the end of a window.
  *
- * Limiters with the same name share their counters. A process logs a warning if it has two rates under one name, or if a decision reveals
- * another process's rate.
+ * Limiters with the same name share their counters. A process logs a warning if it has two rates under one name, or if a result shows that
+ * another process uses a different rate.
  */
 export class RateLimiter {
   readonly #storedKey: StoredKey;
@@ -137,7 +137,10 @@ export class RateLimiter {
     return member.length <= MAX_KEY_BYTES ? member : shortenKey(member);
   }
 
-  /** Returns a whole number or Infinity. @throws SmaltiError `BAD_OPTION` */
+  /**
+   * Returns a whole number or Infinity.
+   * @throws SmaltiError `BAD_OPTION`
+   */
   #parseCost({ cost = 1 }: ConsumeOptions): number {
     if (cost >= 0) return Math.ceil(cost);
     throw badOption(this.#storedKey.where, 'cost', cost, 'a number of at least 0');

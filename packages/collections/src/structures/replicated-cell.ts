@@ -188,7 +188,10 @@ export class ReplicatedCell<V> {
     );
   }
 
-  /** Keeps a live local copy of this cell that can be listed and listened to. A client needs it for `peek`. Resolves when the copy is complete. */
+  /**
+   * Keeps a live local copy of this cell for `getSnapshot` and `subscribe`. On a client, `peek` needs such a copy. Resolves when the copy
+   * is complete.
+   */
   mirror(options: MirrorOptions = {}): Promise<Mirror<V | undefined>> {
     return this.#storedKey.mirror('string', { op: 'get', key: this.#storedKey.key }, this.#codec, options);
   }

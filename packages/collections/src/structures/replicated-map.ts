@@ -225,7 +225,10 @@ export class ReplicatedMap<V> {
     );
   }
 
-  /** Keeps a live local copy of this map that can be listed and listened to. A client needs it for `peek`. Resolves when the copy is complete. */
+  /**
+   * Keeps a live local copy of this map for `getSnapshot` and `subscribe`. On a client, `peek` needs such a copy. Resolves when the copy is
+   * complete.
+   */
   mirror(options: MirrorOptions = {}): Promise<Mirror<ReadonlyMap<string, V>>> {
     return this.#storedKey.mirror('hash', this.#entriesQuery, this.#codec, options);
   }

@@ -49,7 +49,10 @@ export class ReplicatedOnce<V> {
     return this.#cell.get(options);
   }
 
-  /** Keeps a live local copy of the value that can be listed and listened to. A client needs it for `peek`. Resolves when the copy is complete. */
+  /**
+   * Keeps a live local copy of the value for `getSnapshot` and `subscribe`. On a client, `peek` needs such a copy. Resolves when the copy
+   * is complete.
+   */
   mirror(options: MirrorOptions = {}): Promise<Mirror<V | undefined>> {
     return this.#cell.mirror(options);
   }

@@ -64,7 +64,10 @@ export class ReplicatedSet<T = string> {
     return valuesOf((await this.#storedKey.query(query, options)).result)[0] != null;
   }
 
-  /** Keeps a live local copy of this set that can be listed and listened to. A client needs it for `peek`. Resolves when the copy is complete. */
+  /**
+   * Keeps a live local copy of this set for `getSnapshot` and `subscribe`. On a client, `peek` needs such a copy. Resolves when the copy is
+   * complete.
+   */
   mirror(options: MirrorOptions = {}): Promise<Mirror<ReadonlySet<T>>> {
     return this.#storedKey.mirror('set', this.#membersQuery, this.#codec, options);
   }

@@ -30,10 +30,7 @@ type VecSomeChange = Positioned & {
 /** A change of a vec, as `watch` yields it. */
 export type VecChange<V> = VecSomeChange | Cleared | Lagged<readonly V[]>;
 
-/**
- * A replicated list. Redis clients see it as the list of that name. Indices count from
- * 0, or from the end if they are negative.
- */
+/** A replicated list. Redis clients see it as the list of that name. Indices count from 0, or from the end if they are negative. */
 export class ReplicatedVec<V> {
   readonly #storedKey: StoredKey;
   readonly #codec: Values<V>;
@@ -79,7 +76,10 @@ export class ReplicatedVec<V> {
     return this.#pop('left', options);
   }
 
-  /** Inserts values before the index. @throws SmaltiError `REJECTED` if the index is beyond the end. */
+  /**
+   * Inserts values before the index.
+   * @throws SmaltiError `REJECTED` if the index is beyond the end.
+   */
   async insert(index: number, values: Iterable<V>, options: CallOptions = {}): Promise<Changed> {
     const place = this.#storedKey.whole('the index', index);
     const encoded = this.#codec.allToStored(values);
@@ -104,7 +104,10 @@ export class ReplicatedVec<V> {
     return { at: at.index, value: this.#decode(valuesOf(result)[0]) };
   }
 
-  /** Replaces the value at the index. @throws SmaltiError `REJECTED` if there is no such index. */
+  /**
+   * Replaces the value at the index.
+   * @throws SmaltiError `REJECTED` if there is no such index.
+   */
   async set(index: number, value: V, options: CallOptions = {}): Promise<Changed> {
     const place = this.#storedKey.whole('the index', index);
     const encoded = this.#codec.toStored(value);
@@ -151,7 +154,10 @@ export class ReplicatedVec<V> {
     );
   }
 
-  /** Keeps a live local copy of this vec that can be listed and listened to. A client needs it for `peek`. Resolves when the copy is complete. Each change transfers the whole vec. */
+  /**
+   * Keeps a live local copy of this vec for `getSnapshot` and `subscribe`. On a client, `peek` needs such a copy. Resolves when the copy is
+   * complete. Each change transfers the whole vec.
+   */
   mirror(options: MirrorOptions = {}): Promise<Mirror<readonly V[]>> {
     return this.#storedKey.mirror('list', this.#allQuery, this.#codec, options);
   }

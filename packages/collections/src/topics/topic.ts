@@ -47,8 +47,8 @@ const LAGGED_EVENT = Object.freeze({ type: 'lagged' } as const);
  * A topic carries messages that are not stored. A ticket needs `read` on its name to subscribe, and `write` to publish.
  *
  * It is the [Redis channel](docs/reference/redis-messages.md#publish-and-subscribe) of the same name, and has that channel's limits. It
- * receives the messages of Lua scripts and `MULTI` in log order. A new subscription can receive the group's first such messages even if
- * they just preceded it.
+ * receives the messages of Lua scripts and `MULTI` in log order. The first time that a group publishes messages in that way, a subscription
+ * that began just afterwards can still receive them.
  */
 export class Topic<T> {
   readonly #client: Backend;
@@ -85,9 +85,8 @@ export class Topic<T> {
   }
 
   /**
-   * Subscribes. Once the call has resolved, the subscription receives what is published on any connected node. Leaving a `for await` loop
-   * over the subscription
-   * unsubscribes.
+   * Subscribes to the topic. Once the call has resolved, the subscription receives what is published on any connected node. Leaving a
+   * `for await` loop over the subscription unsubscribes.
    *
    * @throws SmaltiError `REJECTED` during a rolling upgrade, `TIMEOUT` if the subscription is not confirmed within `timeoutMs` (by default
    *   15 seconds), `ABORTED` if `signal` aborts, or `BAD_OPTION` if an option is invalid.
@@ -156,7 +155,10 @@ export class Topic<T> {
   }
 }
 
-/** The messages of a topic, in the order in which each publisher has sent them. The iteration ends when this process closes, and throws if it fails. */
+/**
+ * The messages of a topic, in the order in which each publisher has sent them. The iteration ends when this process closes, and throws if
+ * this member or client fails.
+ */
 export interface TopicSubscription<T>
   extends AsyncIterableIterator<TopicEvent<T>>,
     AsyncDisposable,

@@ -26,8 +26,9 @@ export interface Transaction {
    * Acknowledges the job, and stores `result` if the job retains its result. The transaction is applied only if no other worker has the
    * job. The value that the handler returns afterwards is ignored.
    *
-   * Such a transaction also runs while [memory is full](docs/reference/memory.md), whereas a write outside it is refused at once. If it adds
-   * more than the job frees, it runs only until its share of the reserve is used. A refused job waits until memory is free.
+   * A transaction that calls `done` can use the [memory reserve](docs/reference/memory.md#the-reserve), so it still runs when memory is
+   * full and ordinary writes are refused. If it adds more data than the job frees, it is refused once its share of the reserve is used up.
+   * The job then waits until memory is free.
    */
   done(job: Job<unknown>, result?: unknown): void;
 }

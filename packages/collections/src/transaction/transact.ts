@@ -12,7 +12,7 @@ import { Attempt, type DrainedIterators, type TransactionWork, type WrittenStep 
 
 /**
  * A transaction fails with `TIMEOUT` after `timeoutMs`, by default ten seconds. Time spent queuing behind other transactions counts against
- * an explicit `timeoutMs`, but not against the default as long as those transactions commit.
+ * an explicit `timeoutMs`. It does not count against the default timeout, as long as the transactions ahead keep committing.
  */
 export interface TransactionOptions extends CallOptions {
   /** Conditions that must hold too: that a value is unchanged since `see`, or that a lock is held. */

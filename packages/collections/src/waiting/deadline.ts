@@ -42,7 +42,10 @@ export function abortEvent(...signals: readonly (AbortSignal | undefined)[]): Li
 /** The pause before a read that has failed is repeated. */
 const READ_RETRY_MS = 250;
 
-/** Repeats a read until the group answers it. @throws SmaltiError `ABORTED`, or any error that retrying would not fix. */
+/**
+ * Repeats a read until the group answers it.
+ * @throws SmaltiError `ABORTED`, or any error that retrying would not fix.
+ */
 export async function untilAnswered<T>(
   clock: Pick<Clock, 'setTimer'>,
   signal: AbortSignal,
@@ -129,7 +132,10 @@ export class Deadline {
     });
   }
 
-  /** Waits for one of the events, at most `ms`. It may return early. @throws SmaltiError `ABORTED`, `TIMEOUT` */
+  /**
+   * Waits for one of the events, at most `ms`. It may return early.
+   * @throws SmaltiError `ABORTED`, `TIMEOUT`
+   */
   async wait(ms: number, ...events: readonly Listen[]): Promise<void> {
     const timeout = timerEvent(continuous(this.#clock), this.leftMs);
     await waitForAny(this.#clock, ms, timeout, abortEvent(this.#options.signal), ...events);

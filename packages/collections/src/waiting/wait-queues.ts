@@ -64,7 +64,10 @@ export interface Place<Value, Shared> {
   isFirst(): boolean;
   /** Returns the value of the next caller in the queue. */
   next(): Value | undefined;
-  /** Resolves when all earlier callers have left. @throws SmaltiError `ABORTED`, `TIMEOUT` */
+  /**
+   * Resolves when all earlier callers have left.
+   * @throws SmaltiError `ABORTED`, `TIMEOUT`
+   */
   untilFirst(deadline: Deadline): Promise<void>;
   /** Leaves the queue. Calling it again has no effect. */
   leave(): void;

@@ -13,7 +13,10 @@ import type { ServiceContext } from './types.ts';
 /** No machine reaches this version, so all replicas reject this command alike, whatever their code. */
 const REFUSED_COMMAND: MachineCommand = { name: '@refused', since: 2 ** 31 - 1, input: NO_INPUT };
 
-/** Checks a call, and returns it in the form of `defineMachine`, which has no caller. @throws SmaltiError `REJECTED`. */
+/**
+ * Checks a call, and returns it in the form of `defineMachine`, which has no caller.
+ * @throws SmaltiError `REJECTED`.
+ */
 export function toMachineCommand(table: HandlerTable, runs: LimitedRuns, call: ServiceCall): MachineCommand {
   try {
     const operation = findOperation(table, 'command', call);

@@ -58,7 +58,10 @@ export function requireCall(kind: CallKind, value: unknown): ServiceCall {
   return call;
 }
 
-/** Checks `internal` again, because the node that received the call may have other code. @throws RejectCommand. */
+/**
+ * Checks `internal` again, because the node that received the call may have other code.
+ * @throws RejectCommand.
+ */
 export function findOperation(table: HandlerTable, kind: CallKind, { name, flags }: ServiceCall): Operation {
   const operation = operationsOf(table, kind).get(name);
   if (operation !== undefined && !(operation.internal && flags & CallFlag.outside)) return operation;
@@ -90,7 +93,10 @@ export function pendingSchema(
   return isChecked && table.oldestVersion < table.logWritesSince ? undefined : schema;
 }
 
-/** Returns the input for the handler. @throws RejectCommand, or whatever the schema throws. */
+/**
+ * Returns the input for the handler.
+ * @throws RejectCommand, or whatever the schema throws.
+ */
 export function checkedInput(
   kind: CallKind,
   { name, input, flags }: ServiceCall,
@@ -112,7 +118,10 @@ export function checkedInput(
   );
 }
 
-/** Encodes the result of a handler. @throws TypeError for a promise, and for any other value that cannot be encoded. */
+/**
+ * Encodes the result of a handler.
+ * @throws TypeError for a promise, and for any other value that cannot be encoded.
+ */
 export function encodeResult(result: unknown): Uint8Array {
   const promise = result as Partial<PromiseLike<unknown>> | null | undefined;
   if (typeof promise?.then !== 'function') return valueCodec.encode(result);

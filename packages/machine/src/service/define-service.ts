@@ -10,32 +10,22 @@ import { scheduledTasks } from './task-calls.ts';
 import type { CallerOptions, ServiceDeclaration, ServiceDefinition } from './types.ts';
 
 /**
- * Defines a replicated service from handlers over sorted maps. Only the leader runs a command's handler, and the log carries its writes. So
- * a handler may throw, use random numbers, and be edited. One run of a call takes effect, but the handler can run again after a leader
- * change, so it must have no effects outside the state.
+ * Defines a replicated service from handlers over sorted maps. Pass the result to `openSmalti` as the option `machine`.
  *
- * The result is the definition that you pass as the option `machine`.
+ * - Only the leader runs a command's handler, and the log carries the handler's writes. So a handler may throw or use random numbers, and
+ *   you may edit it in a later deploy.
+ * - A command takes effect once, but its handler can run again, for example after a leader change. So a handler must have no effects
+ *   outside the state. Put such effects into an action.
+ * - Commands and queries are synchronous, and block their node while they run. Each call has a
+ *   [time limit](docs/reference/services.md#limits), 250 ms by default.
  *
- * A call that exceeds its [time limit](docs/reference/services.md#limits) runs once more, alone, before it fails. Each run blocks its
- * node. With paging, a call that the disk slows gets three more runs, each with a warmer cache. A terminated handler runs
- * no `finally` block.
- *
- * For the next 10 seconds, that caller's calls of the handler fail without a run, and its live queries wait. Calls without a caller count
- * as one caller's if their input is equal. [Slow calls](docs/reference/services.md#slow-calls) take turns, so that quick ones can pass.
- *
- * On Node.js, `process.exit()` throws in a command or a query. If a handler leaves a rejected promise unhandled, the node only logs that,
- * for the first 50,000 promises of a call. Smalti cannot contain an exhausted heap, an `exit` that was imported by name, an exception in a
- * timer, or a loop after an `await`.
- *
- * To stop such a command from ending node after node, every uncommitted command fails with `OVERTAKEN` after two lost leaders, and a node
- * logs its name. A leadership transfer counts as a loss. If a client must resend a command, so do the changes that it had missed on a dead
- * connection, or on a node that was cut off or behind. Queries have no such bound: a client resends a query until its timeout, and a live
- * query until it is closed. A client of release 0.5.0 also resends a command until its timeout.
+ * The reference describes [calls that time out](docs/reference/services.md#calls-that-time-out) and
+ * [calls that crash a node](docs/reference/services.md#fatal-calls).
  *
  * @throws SmaltiError `BAD_OPTION` if the declaration is invalid.
  * @example
  * ```ts
- * import { defineService, mapOf } from '@smalti/machine';
+ * import { defineService, mapOf } from 'smalti';
  *
  * export const shop = defineService({
  *   name: 'example.com/shop',

@@ -46,7 +46,10 @@ export interface RepetitionRow
   readonly skipped: readonly number[];
 }
 
-/** Checks the option `repeat`. @throws SmaltiError `BAD_OPTION` */
+/**
+ * Checks the option `repeat`.
+ * @throws SmaltiError `BAD_OPTION`
+ */
 export function withRepetitions(table: HandlerTable, repeat: unknown = {}): ServiceTable {
   if (!isOptionsObject(repeat))
     throw new SmaltiError('BAD_OPTION', 'defineService: repeat must be an object');

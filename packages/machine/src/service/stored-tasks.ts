@@ -57,7 +57,10 @@ export function holdCommand(time: number): Uint8Array {
   return encodeWrites('@control', 0, valueCodec.encode('done'), { ranges: [], keys });
 }
 
-/** Returns the rows of the index that belong to this row. @throws if the row is of a known hidden map, and is malformed. */
+/**
+ * Returns the rows of the index that belong to this row.
+ * @throws if the row is of a known hidden map, and is malformed.
+ */
 export function checkHiddenRow(storeKey: string, stored: string): [key: string, value: string][] {
   const [[map, key], value] = [splitKey(storeKey), decodeStored(stored)];
   const demand = (isValid: boolean, expected: string): void => {

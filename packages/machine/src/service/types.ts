@@ -16,36 +16,37 @@ import type {
 /** A query of a service receives this context. */
 export interface QueryContext {
   /**
-   * Identifies the holder of the ticket, as the JSON text `["issuer","subject"]`. Null means unknown, never privileged.
+   * Identifies the holder of the ticket, as the JSON text `["issuer","subject"]`. Null means that the caller is unknown, so never treat
+   * null as a privileged caller.
    *
    * The node sets it, whatever the client sends. The issuer is `""` if the ticket has none. Compare and store the whole text, because
    * two issuers may use the same subject. A member may pass any text as {@link CallerOptions.caller}.
    */
   readonly caller: string | null;
   /**
-   * Fails the call and undoes its writes, even if the handler catches the exception. The caller gets `REJECTED`, with this `cause.reason`.
-   * These reasons are reserved, and fail the call like an exception: `exception`, `time-limit`, `too-large`, `out-of-memory`,
-   * `unknown-command`, `unknown-query` and `not-run`. The reason `invalid-input` counts as a refusal by a schema.
+   * Fails the call and undoes its writes, even if the handler catches the exception. The caller gets `REJECTED`, with `reason` as its
+   * `cause.reason`. These reasons are reserved, and fail the call like an exception: `exception`, `time-limit`, `too-large`,
+   * `out-of-memory`, `unknown-command`, `unknown-query` and `not-run`. The reason `invalid-input` counts as a refusal by a schema.
    *
    * The reason and the message are each cut after 1,000 characters.
    */
   reject(reason: string, message?: string): never;
 }
 
-/** A command of a service receives this context. A run that a leader change discards may have seen another `time` and `at`. */
+/**
+ * A command of a service receives this context. If the handler runs again after a leader change, `time` and `at` can differ from those of
+ * its first run.
+ */
 export interface ServiceContext extends QueryContext, CommandContext {
-  /** Returns a number in [0, 1), which a test cluster derives from its seed. Do not use it for secrets. */
+  /** Returns a number in [0, 1). In a test cluster, the seed determines the number. Do not use it for secrets. */
   random(): number;
   /**
    * Schedules a command or an action for the group time `time + delayMs`, and replaces any task with this key. The task commits with the
-   * handler's writes. A command takes effect exactly once and never early, with a null `caller`. If it rejects, throws or fails its schema,
-   * it stays as a failed task. After one has timed out, the other tasks of that command wait for 10 seconds.
+   * handler's writes.
    *
-   * Group time follows the clocks of the voters, even if they jump ahead. Tasks can overtake each other, and a task waits for as long as
-   * the leader's code lacks its name.
-   *
-   * A scheduled command also waits while memory is too full for it, and fails once five leaders have stopped during its attempts. On a
-   * test's virtual time, a chain of tasks with a delay of 0 pauses for up to a second after every 100, and logs a warning once.
+   * A scheduled command takes effect exactly once and never early, with a null `caller`. If it rejects, throws or fails its schema, it
+   * stays as a failed task. Tasks can overtake each other. The reference lists the
+   * [rare cases in which a task waits or fails](docs/reference/services.md#scheduled-tasks).
    *
    * TypeScript checks neither the name nor the input. The task stores the original input, not the schema's output.
    *
@@ -80,14 +81,17 @@ type ActionCall<Schema> =
       }['call'];
 
 /**
- * An action receives this context. Its calls keep their order, have a null `caller`, and fail like those of a member. Once `signal` has
- * aborted or the action has returned, new calls fail with `ABORTED`; earlier ones may still commit.
+ * An action receives this context. The commands and queries that the action calls keep their order, have a null `caller`, and fail like
+ * those of a member. Once `signal` has aborted or the action has returned, new calls fail with `ABORTED`; earlier ones may still commit.
  */
 export interface ServiceActionContext<
   CommandSchemas = Record<string, unknown>,
   QuerySchemas = Record<string, unknown>,
 > extends ActionContext {
-  /** Each function calls its command, which may be internal. An action can run twice, so pass `id`, and let the command ignore a known one. */
+  /**
+   * Each function calls its command, which may be internal. An action can run twice, so pass the task's `id` in the input, and let the
+   * command ignore an id that it has already handled.
+   */
   readonly commands: { readonly [Name in keyof CommandSchemas]: ActionCall<CommandSchemas[Name]> };
   /** Each function runs its query. The read is linearizable. */
   readonly queries: { readonly [Name in keyof QuerySchemas]: ActionCall<QuerySchemas[Name]> };
@@ -103,7 +107,7 @@ export interface Repetition {
   readonly timeZone?: string;
   /** After an outage or a hold, `once` runs one task for all missed occurrences, and `skip` runs none. Default: `once`. */
   readonly missed?: 'once' | 'skip';
-  /** An occurrence counts as missed after this many milliseconds, at least 1,000. Default: 60,000. */
+  /** An occurrence counts as missed once it is this many milliseconds late. The minimum is 1,000. Default: 60,000. */
   readonly graceMs?: number;
 }
 
@@ -119,7 +123,10 @@ interface ActionOptions<Context> {
   readonly run: ActionHandler<Context>;
   /** The task fails after this many attempts, including those that a leader change has interrupted or prevented. Default: 10. */
   readonly maxAttempts?: number;
-  /** The time limit of one attempt. After a leader change, the next attempt waits for the rest of it, and 5 seconds. Default: 30,000. */
+  /**
+   * The time limit of one attempt, in milliseconds. If a leader change interrupts an attempt, the next one starts 5 seconds after the
+   * interrupted attempt would have timed out. Default: 30,000.
+   */
   readonly timeoutMs?: number;
 }
 
@@ -155,7 +162,7 @@ export interface TaskListOptions {
   readonly state?: 'failed' | undefined;
   /** Starts after this key. */
   readonly after?: string | undefined;
-  /** At most 1,000. Default: 100. */
+  /** The maximum number of tasks to return, up to 1,000. Default: 100. */
   readonly limit?: number | undefined;
 }
 
@@ -176,8 +183,8 @@ export interface ScheduledTasks {
 }
 
 /**
- * Members manage the tasks of a service through this interface, which is {@link ServiceMember.scheduled}. Its own methods throw
- * `VERSION_MISMATCH` while a node of release 0.6.0 leads.
+ * Members manage the tasks of a service through this interface, which is {@link ServiceMember.scheduled}. `cancel`, `runNow`, `hold` and
+ * `release` throw `VERSION_MISMATCH` while a node of release 0.6.0 leads.
  */
 export interface TaskControls extends ScheduledTasks {
   /**
@@ -223,7 +230,10 @@ type ServiceCommands<State, Schemas> = {
           | { readonly [version: number]: ServiceCommandHandler<State, OutputOf<Schemas[Name]>> };
         /** Set this to true to refuse calls from clients and over HTTP. Default: false. */
         readonly internal?: boolean;
-        /** This option of `defineMachine` counts only before `logWritesSince`. From then on, the leader measures the growth. */
+        /**
+         * This option of `defineMachine` applies only until the version `logWritesSince` is active. From then on, the leader measures how
+         * much each command enlarges the state.
+         */
         readonly grows?: boolean;
       };
 };
@@ -254,19 +264,12 @@ export interface ServiceDeclaration<
   /** The oldest machine version that this code supports. Default: 1. */
   readonly oldestVersion?: number;
   /**
-   * A group that `defineMachine` created must set this to its next `version`, and keep that value. Every replica runs the handlers until
-   * that version is active. Default: 1.
+   * The machine version from which only the leader runs handlers. Until that version is active, every replica runs them. Default: 1.
    *
-   * [Switch an existing group](docs/toolkit/changing-services.md#switch-an-existing-group) has the steps. These rules apply afterwards:
+   * To switch a group from `defineMachine` to `defineService`, raise `version`, set this option to the same number, and never change it.
    *
-   * - The [limits](docs/reference/services.md#limits) replace `grows` and `clientQueryTimeoutMs`, for queries as soon as their node runs
-   *   the service.
-   * - `reject` cannot use the reserved reasons, such as `too-large`: the call then fails with the reason `exception`.
-   * - A node that runs the service refuses `feed`, `feedMany` and `executeMany`, and reports invalid input as `REJECTED`.
-   * - A client of 0.5.0 or older sends only its schema's output. If the schema changes or refuses that output, the call fails with
-   *   `invalid-input`. Nodes warn of such calls before the switch: upgrade those clients first.
-   * - `connectService` needs nodes that run the service, so adopt it last.
-   * - `smalti skip` refuses an entry with writes, because later entries were computed from them.
+   * [Switch an existing group](docs/toolkit/changing-services.md#switch-an-existing-group) has the steps. The reference lists
+   * [what changes for callers](docs/reference/services.md#groups-that-have-switched-from-definemachine).
    */
   readonly logWritesSince?: number;
   /** The maps of the state. Each starts empty. */
@@ -285,9 +288,10 @@ export interface ServiceDeclaration<
     Checked<Queries> &
     Record<QueryNames, unknown>;
   /**
-   * Asynchronous functions with outside effects, which `schedule` or `repeat` starts. The leader runs a task at least once, and 16 tasks of
-   * each action at a time. After a failure it backs off for a second, doubling up to five minutes. Code before the first `await` has a
-   * [time limit](docs/reference/services.md#limits), but nothing can end a loop after that.
+   * Asynchronous functions with outside effects, which `schedule` or `repeat` starts. The leader runs a task at least once. It runs up to
+   * 16 tasks of each action at a time. A failed attempt is retried after a second, and that delay doubles with each failure, up to five
+   * minutes. Code before the first `await` has a [time limit](docs/reference/services.md#limits). Smalti cannot interrupt an endless loop
+   * that comes after an `await`.
    *
    * An action with options is `{ run, maxAttempts, timeoutMs }`. No command may share the name of an action.
    */
@@ -312,8 +316,9 @@ export interface CallerOptions {
 /**
  * `defineService` returns this function, which creates an empty replica.
  *
- * On a composed node, encode calls with {@link command} and {@link query}. Live queries need a member or a client, and the group refuses
- * `feed`, `feedMany` and `executeMany`. Only a platform with a `watchdog`, such as `nodePlatform()`, can end a loop that reads no map.
+ * On a node from `composeNode`, encode calls with {@link command} and {@link query}. Live queries need a member or a client, and the group
+ * refuses `feed`, `feedMany` and `executeMany`. Only a platform with a `watchdog`, such as `nodePlatform()`, can end a handler that loops
+ * without reading a map.
  */
 export interface ServiceDefinition<Commands = unknown, Queries = unknown>
   extends MachineDefinition<Commands, Queries> {
@@ -354,9 +359,10 @@ export interface ServiceDefinition<Commands = unknown, Queries = unknown>
 }
 
 /**
- * Each function yields the linearizable result of a query, and then the newest result whenever that differs. The query runs again only after
- * a write to a key or range that it has read, where `size` reads its whole map. A [large read set](docs/reference/services.md#live-queries)
- * counts as fewer, wider ranges. The iterator starts at its first `next`, waits through outages, and throws if the query fails.
+ * Each function yields the linearizable result of a query, and then the newest result whenever the result changes. The query runs again
+ * only after a write to a key or range that it has read. Reading `size` counts as reading the whole map. A
+ * [large read set](docs/reference/services.md#live-queries) counts as fewer, wider ranges. The iterator starts at its first `next`, waits
+ * through outages, and throws if the query fails.
  *
  * A read of a missing key counts as a read. Each result is sent whole.
  */

@@ -32,7 +32,10 @@ export interface ExploreOptions extends Omit<TestClusterOptions, 'seed' | 'logge
   readonly clients?: number;
   /** The wall clock at the start. Default: 1 January 2030, so that a seed replays on any day. */
   readonly now?: number | Date;
-  /** A seed fails if its scenario takes more than this many virtual milliseconds, plus the time by which pauses prolong `injectFaults`. Default: one hour. */
+  /**
+   * A seed fails if its scenario takes more than this many virtual milliseconds. If a paused process makes `injectFaults` last longer than
+   * requested, the extra time does not count. Default: one hour.
+   */
   readonly timeoutMs?: number;
 }
 
@@ -40,7 +43,10 @@ export interface ExploreOptions extends Omit<TestClusterOptions, 'seed' | 'logge
 export interface WorkerContext {
   /** The name of the node or client. */
   readonly id: string;
-  /** Simulates work that takes time, and waits out a pause. Unlike `cluster.sleep`, it never resolves once the process has crashed. */
+  /**
+   * Simulates work that takes time, and does not resolve while the process is paused. Unlike `cluster.sleep`, it never resolves once the
+   * process has crashed.
+   */
   sleep(ms: number): Promise<void>;
   /** Adds a line to the timeline, with the name of the node or client. */
   note(text: string): void;
@@ -55,7 +61,7 @@ export interface Exploration<Node = Smalti> {
   /** Calls `start` for each node now, and again whenever that node has restarted. If `start` throws or rejects, the seed fails. */
   onEachNode(start: (node: Node, context: WorkerContext) => unknown): void;
   /**
-   * Works like `onEachNode` for the clients that the `clients` option counts. The first call starts them, and `start` is called when a
+   * Works like `onEachNode` for clients, whose number the option `clients` sets. The first call starts them, and `start` is called when a
    * client has connected. Unlike the clients of `cluster.connect`, they crash, restart and are cut off.
    */
   onEachClient(start: (client: ClientOf<Node>, context: WorkerContext) => unknown): void;
@@ -68,7 +74,8 @@ export interface Exploration<Node = Smalti> {
    * - Some crashes happen just before a write, or between its commit and its result, so they also interrupt a handler that takes no time.
    * - A process that holds a lock or a job can be paused at any sleep, read or write, until 5 to 25 seconds after its lease has ended. Such
    *   a pause ends at most a minute after `ms`, so pass an `ms` above your longest lease.
-   * - No fault begins while a retried job is close to the dead-letter queue, so healthy jobs with the default limits stay out of it.
+   * - No fault begins while a retried job has almost used up its attempts or leases. So faults alone do not move a job with the default
+   *   limits to the dead-letter queue.
    *
    * To read or write meanwhile, use a client from `cluster.connect()`, and await this promise afterwards. Such a client never crashes, and
    * is paused only while it holds a lock or a job.

@@ -28,7 +28,8 @@ export interface TestClusterOptions
   /**
    * By default the clock skips the time in which nothing is due. Expiries, delayed jobs, schedules, the tasks of a service, timeouts and
    * `sleep` keep their times to within a fraction of a second, and locks and jobs stay held. About a minute around each event is simulated
-   * in full, or two while a node is down. An hour that is simulated in full costs about two seconds. Nothing is skipped while:
+   * in full, or two minutes while a node is down. An hour that is simulated in full takes about two seconds of real time. Nothing is
+   * skipped while:
    *
    * - a process is paused, a partition or a cut separates running hosts, or a running node has no leader;
    * - a read or a write is waiting, for example that of a client whose only node is down;
@@ -37,14 +38,14 @@ export interface TestClusterOptions
    * - processes declare one schedule differently;
    * - the cluster runs a hand-written state machine that has `timeJumped`.
    *
-   * A periodic checkpoint that falls into a skip is taken at its end, and `heardMs` and `ageMs` in a status do not count skipped time. To
-   * test those, pass `false`.
+   * A periodic checkpoint that is due during skipped time is taken when the skip ends. The fields `heardMs` and `ageMs` in a status do not
+   * count skipped time. To test those, pass `false`.
    */
   readonly skipIdleTime?: boolean;
   /**
-   * The plugins of every node. They must not wait for real I/O or timers. All nodes share an instance, so give a strategy that has state
-   * as a function. A discovery plugin returns the names of the nodes as their addresses, and with it an even number of nodes
-   * includes a learner.
+   * The plugins of every node. They must not wait for real I/O or timers. All nodes share each plugin object, so pass a sync strategy that
+   * has state as a function that creates it. A discovery plugin must return the names of the nodes as their addresses. In a cluster with
+   * discovery and an even number of nodes, one node is a learner.
    *
    * A node uses a strategy when it lags by more than `limits.windowBytes`. An archive should keep its objects in memory. `logStore`,
    * `checkpointStore` and `transport` are refused, because stores work on real files and the network is simulated. Test those with
@@ -65,7 +66,10 @@ export interface TestClientOptions {
 
 /** The options of {@link TestCluster.restart}. */
 export interface RestartOptions {
-  /** Other code for the cluster's state machine, as in a deployment. The node keeps it in later restarts, and clients keep the original. */
+  /**
+   * The node restarts with this code for the state machine, as in a deployment. It keeps the new code in later restarts. Clients keep the
+   * original code.
+   */
   readonly machine?: MemberOptions['machine'];
 }
 
@@ -127,8 +131,9 @@ export function testCluster<Command, Query, Result>(
   options: TestClusterOptions & { readonly machine: HandWrittenMachine<Command, Query, Result> },
 ): Promise<TestCluster<MachineMember<Command, Query, Result>>>;
 /**
- * Starts a cluster of complete Smalti nodes in this process, on virtual time, with a simulated network and stores in memory. Resolves when every
- * node can read and write. The cluster uses no port or real timer, and no files but those of a machine's `open`.
+ * Starts a cluster of complete Smalti nodes in this process, on virtual time, with a simulated network and stores in memory. Resolves when
+ * every node can read and write. The cluster uses no port or real timer, and no files unless a custom machine opens some in its `open`
+ * method.
  *
  * @throws SmaltiError `BAD_OPTION` if an option is invalid.
  */
@@ -337,11 +342,11 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
 
   /**
    * Freezes a node or a client as SIGSTOP or a long garbage collection would, for `ms` virtual milliseconds or until {@link resume}. Its
-   * connections stay open, while its timers, messages and calls wait, as does {@link sleep} in its handlers of `work`, `schedule`, `elect`
-   * and a lock's `run`. It does not notice that its leases run out.
+   * connections stay open, while its timers, messages and calls wait. {@link sleep} also waits if the process calls it in its handlers of
+   * `work`, `schedule`, `elect` and a lock's `run`. It does not notice that its leases run out.
    *
-   * This method does not move the clock, and neither do the waiting calls of a process that is paused without `ms`. So
-   * resume such a process before you await its calls or its `close()`. `crash` and `restart` also end a pause.
+   * This method does not move the clock. If a process is paused without `ms`, its waiting calls do not move the clock either. So resume
+   * such a process before you await its calls or its `close()`. `crash` and `restart` also end a pause.
    *
    * @throws SmaltiError `BAD_OPTION` if `id` is unknown or `ms` is invalid, or `STOPPED` if the process is down.
    */

@@ -32,7 +32,10 @@ export interface BatchOptions {
 
 /** The options of {@link Batch.open}. */
 export interface BatchOpenOptions extends CallOptions {
-  /** How long the run waits for its held job, in milliseconds after its last put or job. Default: a week. */
+  /**
+   * How long the run is kept while no job has been put with it as `after`. The milliseconds count from the run's last put, or from the end
+   * of its last job. Default: a week.
+   */
   readonly keepMs?: number;
 }
 
@@ -45,8 +48,8 @@ export interface BatchStatus {
   /** The number of members: the sum of the next three fields. */
   readonly total: number;
   /**
-   * The members that are waiting, delayed or running. The members of a destroyed queue count here until the following log entries have
-   * failed them.
+   * The members that are waiting, delayed or running. The members of a destroyed queue count here until the group has marked them as
+   * failed, which it does in the background.
    */
   readonly unfinished: number;
   readonly completed: number;
@@ -68,7 +71,10 @@ export interface BatchMember<R = unknown> {
   readonly state: JobState;
   /** The value that the handler of a completed member has returned. The field is absent if `resultDropped` is set. */
   readonly result?: R;
-  /** Set if the result was too large or not JSON, or if memory or the run's space for results was full, or if `cancel` or a shortage of memory has freed it. */
+  /**
+   * Set if the result is not available. A result is not stored if it is too large or not JSON, or if memory or the run's space for results
+   * is full. `cancel` or a shortage of memory can also delete a stored result.
+   */
   readonly resultDropped?: true;
   /** Why the member died, while it is in the dead-letter queue. */
   readonly reason?: string;
@@ -93,13 +99,14 @@ const ownBatchHandles = new WeakSet<Batch>();
  * A named group of jobs from any queues, for which other jobs can wait. `R` is the type of the members' results.
  *
  * A job is in at most one batch, and waits for at most one. Jobs refer to one *run* of the batch, and a name stands for its newest run. A
- * run ends when a held job has stopped waiting for it and no member is unfinished, or when you cancel it.
+ * job that waits for a run is *held*. A run ends once all its members have finished and at least one held job has stopped waiting for it.
+ * Cancelling a run also ends it.
  *
- * A run is kept while a live or dead job refers to it, and then for an hour. A run from {@link open} instead awaits its held job for
- * `keepMs`.
+ * A run is kept while a live or dead job refers to it, and then for an hour. A run from {@link open} that has had no held job yet is kept
+ * for `keepMs` instead of an hour.
  *
- * A run keeps its members' results as JSON: up to 1 MiB each, and 64 MiB in all. A run to which no job refers loses them when you cancel
- * it, or when [memory is short](docs/reference/memory.md).
+ * A run keeps its members' results as JSON: up to 1 MiB each, and 64 MiB in all. Once no job refers to a run, its results are deleted when
+ * you cancel the run, or when [memory is short](docs/reference/memory.md).
  */
 export class Batch<R = unknown> {
   /** All runs of the batch share this name, which has up to 256 bytes. */
@@ -119,7 +126,8 @@ export class Batch<R = unknown> {
 
   /**
    * Starts a new run, and returns its handle for the options `batch` and `after`. Earlier runs are unaffected. A put with the handle is
-   * refused once the run is cancelled or removed. A step cannot store a handle, so let it return the handle's `run`.
+   * refused once the run is cancelled or removed. A step cannot store a handle, so a step that opens a batch should return the handle's
+   * `run`.
    *
    * @example
    * ```ts
@@ -185,10 +193,13 @@ export class Batch<R = unknown> {
   }
 
   /**
-   * Cancels the jobs that wait for the batch, and its waiting and delayed members. A large batch takes many log entries, to each of which
-   * `timeoutMs` applies, and workers go on meanwhile. The run accepts no more members, but the batches for which its members wait are not
-   * cancelled. A run without live or dead jobs drops its results. Cancelling is final. With `running: true`, it includes the running
+   * Cancels the jobs that wait for the batch, and its waiting and delayed members. With `running: true`, it also cancels the running
    * members.
+   *
+   * Cancelling is final: the run accepts no more members. If no live or dead job refers to the run, its results are deleted. Other batches
+   * for which the members wait are not cancelled.
+   *
+   * Cancelling a large batch takes many log entries. `timeoutMs` applies to each entry, and workers keep taking jobs in between.
    */
   async cancel(options: CancelOptions = {}): Promise<BatchCancelled> {
     const { running, call } = readCancelOptions(this.#storedKey.where, options);
@@ -244,7 +255,10 @@ function toBatchMember<R>({ id, queue, state, result, reason, after }: MemberVie
   };
 }
 
-/** Checks a batch's name and run. @throws SmaltiError `BAD_OPTION` */
+/**
+ * Checks a batch's name and run.
+ * @throws SmaltiError `BAD_OPTION`
+ */
 export function parseRunReference(where: string, option: string, name: string, run?: number): RunReference {
   if (typeof name !== 'string' || name === '') throw badOption(where, option, name, 'the name of one batch');
   const stored = toStored(name, option);

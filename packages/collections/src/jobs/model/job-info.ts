@@ -77,7 +77,10 @@ export interface JobInfo<V, R = unknown> extends JobStatus<R> {
   readonly value: V | undefined;
 }
 
-/** Converts an id to its stored form. @throws SmaltiError `BAD_OPTION` */
+/**
+ * Converts an id to its stored form.
+ * @throws SmaltiError `BAD_OPTION`
+ */
 export function toStoredJobId(where: string, id: string | null): string {
   const stored = parseJobId(id?.toString?.() ?? '');
   if (stored !== null) return stored;

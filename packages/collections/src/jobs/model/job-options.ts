@@ -33,9 +33,9 @@ export interface Backoff {
  */
 export interface JobOptions {
   /**
-   * A worker keeps a job for this many milliseconds, at least 100, without extending the lease; after that another worker can take it.
-   * `work` extends the lease for as long as the handler runs. If both the producer and the worker set this option, the longer lease
-   * applies. Default 30,000.
+   * The length of a job's lease in milliseconds, at least 100. If the worker does not extend the lease in that time, another worker can
+   * take the job. `work` extends the lease for as long as the handler runs. If both the producer and the worker set this option, the longer
+   * lease applies. Default 30,000.
    */
   readonly leaseMs?: number;
   /** A job moves to the dead-letter queue when it has failed this often. Lost leases and shutdowns do not count. Default 5. */
@@ -48,11 +48,11 @@ export interface JobOptions {
   /** The delay before `work` retries a failed job: a fixed number of milliseconds, or an exponential backoff. Default: the worker's `retryMs`. */
   readonly backoff?: number | Backoff;
   /**
-   * An attempt in `work` may take this many milliseconds. Then `job.signal` aborts, and the attempt fails when the handler returns, or one
-   * lease later at most. Default: no limit.
+   * An attempt in `work` may take this many milliseconds. Then `job.signal` aborts. The attempt fails when the handler returns, or after
+   * another `leaseMs` if the handler is still running. Default: no limit.
    *
    * Smalti cannot stop a handler that ignores its signal or blocks the event loop. Its attempt fails too, and
-   * {@link WorkOptions.onTimeLimit} decides whether it keeps its slot.
+   * {@link WorkOptions.onTimeLimit} decides whether the handler still counts against `concurrency`.
    */
   readonly timeLimitMs?: number;
 }
@@ -143,9 +143,9 @@ export interface PutOptions<V = unknown> extends CallOptions, JobOptions, Produc
   /**
    * Jobs with the same key, such as a tenant, run one at a time and in order. The queue's `keyConcurrency` allows more at a time.
    *
-   * A job keeps its turn through backoff and lost leases, until it completes, dies or is cancelled. A job with `delayMs` joins the line at
-   * the first take after it is due. Priorities do not reorder a key's jobs. Keys take turns, so a key with a million jobs delays another
-   * key's job by at most `keyConcurrency` starts.
+   * A job keeps its turn through backoff and lost leases, until it completes, dies or is cancelled. A job with `delayMs` gets its place
+   * among the jobs of its key once it is due and a worker asks for jobs. Priorities do not reorder a key's jobs. Keys take turns, so a key
+   * with a million jobs delays another key's job by at most `keyConcurrency` starts.
    */
   readonly key?: JobKey<V>;
   /**
@@ -158,7 +158,7 @@ export interface PutOptions<V = unknown> extends CallOptions, JobOptions, Produc
    *
    * - With `finished`, the default, the key is held until the job completes, dies or is cancelled. So each key has at most one live job.
    * - With `started`, it is held until a worker takes the job. Use this for a job that must run again if its data changes meanwhile. The
-   *   next job waits until the started one has finished, and only then joins the line of its `key`.
+   *   next job waits until the started one has finished, and only then gets its place among the jobs of its `key`.
    * - Use `{ afterMs }` for throttling, and for repeating a `put` whose outcome is unknown.
    */
   readonly dedupUntil?:
@@ -169,32 +169,28 @@ export interface PutOptions<V = unknown> extends CallOptions, JobOptions, Produc
         readonly afterMs: number;
       };
   /**
-   * Makes the jobs members of a batch. A handle from `batch.open()` selects its run, and the put is refused if that run is cancelled or
-   * removed. `job.batch` selects that job's run, and adds nothing if it is cancelled.
+   * Makes the jobs members of a batch. A handle from `batch.open()` or `job.batch` selects one run of the batch. A name selects the newest
+   * run, or starts a new run if the newest has ended.
    *
-   * A name joins the newest run, and keeps it open for another held job. If that run has ended or is removed, the put starts a new one. An
-   * empty put does so too, but a put of only duplicates does not while the last run is kept. In a transaction that completes a member of the
-   * batch, the name stands for `job.batch`.
-   *
-   * A put with `batch` or `after` is refused whole if a live or dead job with another batch, run or `after` holds one of its `dedupKey`s. A
-   * duplicate never joins a new run, so make `batch.run` a part of each key. Neither option can be combined with `debounceMs`. A debounced
-   * put that replaces a job keeps its membership and its hold, replaces its deadline, and drops its steps.
+   * If the jobs have a `dedupKey`, make `batch.run` a part of it, because a duplicate never joins a new run. Neither `batch` nor `after`
+   * can be combined with `debounceMs`. The reference covers
+   * [cancelled runs and other rare cases](docs/reference/jobs.md#puts-into-a-batch).
    */
   readonly batch?: string | Batch | undefined;
   /**
    * Holds the jobs until this batch has no unfinished member. Put the members first, or in the same transaction. A name selects the newest
-   * run, even if it has ended. A run from `batch.open()` refuses the put once it is cancelled, also as `job.batch`: a member that puts the
-   * held job should check `cancelled` in the status first, or its attempts fail.
+   * run, even if it has ended.
    *
    * A held job is `delayed`, so it does not count in `waiting` or `oldestWaitingAt`, and `cancel` and `drain` remove it. Its `delayMs`
-   * counts from the put. The put of a job that would wait for its own batch fails with `REJECTED`, but longer cycles are not detected.
+   * counts from the put. Once released, the job joins its queue, behind the other jobs of its `key`. Adding members to the batch afterwards
+   * does not hold it again.
    *
-   * A release is final. The job then joins its queue, and the line of its `key`. The group releases up to 1,000 jobs in each log entry,
-   * also while memory is full.
+   * The reference covers [cancelled runs and cycles](docs/reference/jobs.md#puts-into-a-batch).
    */
   readonly after?: string | Batch | undefined;
   /**
-   * If a member of `after` has failed, the held jobs `die` too, or `run` anyway. Default `die`.
+   * Decides what happens to the waiting jobs if a member of the batch in `after` has failed. With `die`, they move to the dead-letter
+   * queue. With `run`, they run anyway. Default `die`.
    *
    * A dead job that is requeued is held again by the same run. A cancelled member, or a dead one that was removed, counts as failed for
    * good. In that case, put the held job again with `onBatchFailure: 'run'` and `after: smalti.batch(name, { run: status.afterRun })`, or
@@ -202,12 +198,13 @@ export interface PutOptions<V = unknown> extends CallOptions, JobOptions, Produc
    */
   readonly onBatchFailure?: 'die' | 'run';
   /**
-   * A job dies if no worker has taken it this many milliseconds after the put, also with `runAt`. If the deadline would pass before the job
-   * is due, the put is refused or logs a warning. Default: no deadline.
+   * A job moves to the dead-letter queue if no worker has taken it within this many milliseconds. The time counts from the put, even if the
+   * job has `runAt`. If the deadline would pass before the job is due, the put is refused or logs a warning. Default: no deadline.
    *
    * A job has started once a worker has taken it, even if that worker gives it back, so a deadline does not limit retries. Requeuing a dead
-   * job clears its deadline. A late job never starts, and dies also if it is held or its queue is paused. The group notices that within 250
-   * ms, and moves up to 1,000 jobs to the dead-letter queue in each log entry.
+   * job clears its deadline. A job that has missed its deadline never starts. The deadline also applies while the job waits for a batch, or
+   * its queue is paused. The group notices a missed deadline within 250 ms, and moves up to 1,000 jobs to the dead-letter queue in each log
+   * entry.
    */
   readonly startWithinMs?: number;
   /** Sets a deadline like {@link startWithinMs}, but as a date in one of the forms of `runAt`. Default: no deadline. */
@@ -231,7 +228,10 @@ export const PUT_OPTIONS: OptionNames<PutOptions> = {
   startBy: true,
 };
 
-/** Checks the options, and takes those that are not given from `base`. @throws SmaltiError `BAD_OPTION` */
+/**
+ * Checks the options, and takes those that are not given from `base`.
+ * @throws SmaltiError `BAD_OPTION`
+ */
 export function resolveJobTerms(where: string, options: JobOptions, base = NO_TERMS): JobTerms {
   return mergeOptions(where, options, base);
 }
@@ -292,7 +292,10 @@ function parseBackoff(where: string, backoff: number | Backoff): JobBackoff {
   };
 }
 
-/** Checks a duration, and rounds it up. @throws SmaltiError `BAD_OPTION` */
+/**
+ * Checks a duration, and rounds it up.
+ * @throws SmaltiError `BAD_OPTION`
+ */
 export function parseMs(where: string, option: string, value: unknown, min: number): number {
   return wholeNumber(where, option, Math.ceil(toNumber(where, option, value)), min);
 }

@@ -14,13 +14,13 @@ import { MAX_COUNT, parseMs, RESEND_DELAY_MS } from './job-options.ts';
  * Limits that apply to all workers of a queue together. They are stored in the group, and a limit that is not given keeps its value. `work`
  * and `configure` both set them, and the last call wins.
  *
- * The limits count leases. A handler that goes on after it has lost its lease, or for a lease beyond its time limit, can overlap the next
- * job of its key.
+ * The limits count the jobs that hold a lease, not the handlers that are running. So a handler can overlap the next job of its key if it
+ * keeps running after it has lost its lease, or for more than `leaseMs` after its time limit.
  */
 export interface QueueLimits {
   /**
-   * At most `limit` attempts start within any `windowMs`. `false` removes the limit. A new rate counts only the starts that were within the
-   * old window, so a longer window can begin with a burst; `pause({ forMs })` avoids that.
+   * At most `limit` attempts start within any `windowMs`. `false` removes the limit. When you change the rate, the queue remembers only the
+   * starts within the old `windowMs`. A longer window can therefore begin with a burst, which `pause({ forMs })` avoids.
    */
   readonly rateLimit?: RateLimit | false;
   /**
@@ -35,7 +35,7 @@ export interface QueueLimits {
    * and a throttled key does not hold up the others. Each start takes about 200 bytes until it leaves the window.
    *
    * A job that waits for its key's rate counts as `delayed`, and the key's later jobs as `waiting`. A new rate applies from a key's next
-   * start, so such a job stays delayed until the old rate allows it; `retry(id)` applies the new rate to it.
+   * start, so a job that is already delayed waits as long as the old rate requires. Call `retry(id)` to apply the new rate to that job.
    */
   readonly keyRateLimit?: RateLimit | false;
   /**

@@ -17,8 +17,8 @@ export interface QueueStats extends QueueLimitStats {
   readonly name: string;
   /**
    * The number of jobs that are due, including those that wait for an earlier job of their `key` or `dedupKey`, and those whose lease has
-   * expired. A job is counted within 250 ms, also in an idle group without workers, so this number can start workers that were scaled to
-   * zero.
+   * expired. A job is counted within 250 ms of becoming due, even in an idle group without workers. An autoscaler can therefore use this
+   * number to start the first worker.
    */
   readonly waiting: number;
   /** The number of jobs that wait for their due time, for a retry, for the rate of their key or for a batch. */

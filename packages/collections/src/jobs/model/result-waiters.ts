@@ -114,7 +114,10 @@ export class ResultWaiters {
     this.#onEmpty();
   }
 
-  /** Updates all waiters, and returns how long to pause afterwards. @throws any error that retrying would not fix. */
+  /**
+   * Updates all waiters, and returns how long to pause afterwards.
+   * @throws any error that retrying would not fix.
+   */
   async #refreshWaiters(): Promise<number> {
     const waiters = [...this.#waiters];
     // The first lookup of a job is linearizable, because a stale replica may lack a new job. Later reads can be weak, since they are at

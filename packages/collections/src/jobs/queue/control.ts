@@ -22,7 +22,10 @@ function parseJobReference(at: StoredKey, job: JobReference) {
   return { by: 'dedupKey', id: toStored(dedupKey, `${at.where}: dedupKey`) } as const;
 }
 
-/** Returns a page with the job, or an empty one. @param values true to include the job's data. */
+/**
+ * Returns a page with the job, or an empty one.
+ * @param values true to include the job's data.
+ */
 export async function lookUpJob(at: StoredKey, job: JobReference, values: boolean, options: ReadOptions) {
   const [{ by, id }, name] = [parseJobReference(at, job), at.key];
   const { result } = await at.query(

@@ -20,8 +20,8 @@ import { hasVersion5 } from '../model/queue-state.ts';
 export interface JobEvent {
   readonly type: JobEventView['type'];
   /**
-   * The event's sequence number. Pass it as `after` to resume after this event, in any process. The numbers name no cluster, so discard
-   * stored ones after a restore or `destroy`.
+   * The event's sequence number. Pass it as `after` to resume after this event, in any process. A number does not identify its cluster, so
+   * discard stored numbers after a restore or `destroy`.
    */
   readonly sequence: number;
   readonly id: string;
@@ -48,7 +48,10 @@ export interface JobEventOptions {
 
 const EVENTS_PER_QUERY = 1_000;
 
-/** Makes the queue record events, and yields them until the signal aborts or this process leaves the group. @throws SmaltiError `BAD_OPTION` */
+/**
+ * Makes the queue record events, and yields them until the signal aborts or this process leaves the group.
+ * @throws SmaltiError `BAD_OPTION`
+ */
 export function watchEvents(
   at: StoredKey,
   options: JobEventOptions,
@@ -101,7 +104,10 @@ async function* generateEvents(
   }
 }
 
-/** Yields the events after the sequence number `start`, until the queue is deleted. @param known the result of {@link startRecording}. */
+/**
+ * Yields the events after the sequence number `start`, until the queue is deleted.
+ * @param known the result of {@link startRecording}.
+ */
 async function* eventsOfSeries(
   at: StoredKey,
   known: JobEventPage,

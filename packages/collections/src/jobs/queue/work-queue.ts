@@ -123,8 +123,8 @@ export class WorkQueue<V, R = unknown> {
    * Adds all the jobs atomically, in order, and returns `{ ids, duplicates, changed, at }`. With `batch`, an empty list creates the batch
    * too.
    *
-   * One call adds at most 10,000 jobs with `batch`, `after` or a deadline. A transaction can add about 12,000 of those in several calls, or
-   * 7,000 with `put`, which is its [work limit](docs/reference/redis-limits.md#large-writes).
+   * One call adds at most 10,000 jobs with `batch`, `after` or a deadline. A transaction can add about 12,000 such jobs with several calls
+   * of `putAll`, or 7,000 with `put`, before it reaches its [work limit](docs/reference/redis-limits.md#large-writes).
    */
   async putAll(values: Iterable<V>, options: PutOptions<V> = {}): Promise<PutAllResult> {
     const read = this.#storedKey.options(options, PUT_OPTIONS);
@@ -216,8 +216,8 @@ export class WorkQueue<V, R = unknown> {
   }
 
   /**
-   * Returns a job with its data; undefined if it does not exist, or has ended without `keepResultMs`. `{ dedupKey }` finds the job that holds
-   * that key, or else the started one that has released it.
+   * Returns a job with its data; undefined if it does not exist, or has ended without `keepResultMs`. `{ dedupKey }` finds the job that
+   * holds that key. If no job holds the key, it finds the job that released the key by starting, as with `dedupUntil: 'started'`.
    */
   async get(id: JobReference, options: ReadOptions = {}): Promise<JobInfo<V, R> | undefined> {
     const {
@@ -292,12 +292,16 @@ export class WorkQueue<V, R = unknown> {
   }
 
   /**
-   * Removes a waiting or delayed job. `changed` is false for a job in any other state, unless it is running and `running` is set: then
-   * `job.signal` aborts, and the job ends as cancelled unless its handler completes it. Its `dedupKey` is free at once, and the key's next job waits
-   * for that handler. Neither applies to a key that is held for `afterMs`.
+   * Removes a waiting or delayed job. By default, a job in any other state is left alone, and `changed` is false.
    *
-   * A running job keeps its slot until its handler ends. `{ dedupKey }` cancels both the job that holds that key and the started one that
-   * has released it.
+   * With `running: true`, the call also cancels a running job:
+   *
+   * - `job.signal` aborts. The job ends as cancelled, unless its handler still completes it.
+   * - The job counts against the concurrency limits until its handler ends.
+   * - Its `dedupKey` is free at once, but the next job with that key waits until the handler ends. This rule does not apply to a key with
+   *   `dedupUntil: { afterMs }`.
+   *
+   * `cancel({ dedupKey })` applies to the job that holds the key, and also to a job that released the key by starting.
    */
   cancel(id: JobReference, options: CancelOptions = {}): Promise<Changed> {
     return cancel(this.#storedKey, id, options);
@@ -314,8 +318,8 @@ export class WorkQueue<V, R = unknown> {
 
   /**
    * Deletes the queue at once, with all its jobs, results, events, settings and schedules. Running jobs lose their leases. Their `signal`
-   * reports that at the next renewal. Readers of events get `lagged`, and go on. Stop the workers first, because they store their limits
-   * only when they start.
+   * reports that at the next renewal. Readers of events get `lagged`, and go on. Stop the workers first, because a running worker does not
+   * store its queue limits again.
    */
   destroy(options: CallOptions = {}): Promise<Changed> {
     return this.#storedKey.change({ op: 'deletequeue', name: this.#storedKey.key }, options);

@@ -17,7 +17,10 @@ export interface IntervalSpec {
   readonly startAt: number | null;
 }
 
-/** Reads an interval from its object or its text. Returns null for a cron expression. @throws SmaltiError `BAD_OPTION` */
+/**
+ * Reads an interval from its object or its text. Returns null for a cron expression.
+ * @throws SmaltiError `BAD_OPTION`
+ */
 export function parseInterval(where: string, given: string | Interval): IntervalSpec | null {
   if (typeof given === 'string') {
     if (!/^\s*@every/i.test(given)) return null;

@@ -14,13 +14,14 @@ export interface Interval {
   /** The milliseconds between two occurrences, from one second to 3,650 days. */
   readonly everyMs: number;
   /**
-   * The first occurrence: a `Date`, milliseconds since 1970, or an ISO text with a time zone. For an offset from 1970, pass a `Date`.
-   * Occurrences before the schedule's creation do not run; to run at once, call `runSchedule` or `runNow`. After a
-   * [change](docs/reference/schedules.md#changing-a-schedule), only an overdue run of the old declaration can precede the start.
+   * The first occurrence: a `Date`, milliseconds since 1970, or an ISO text with a time zone. To align the interval with a time early in
+   * 1970, pass a `Date` instead of a small number. Occurrences before the schedule's creation do not run; to run at once, call
+   * `runSchedule` or `runNow`. After a [change](docs/reference/schedules.md#changing-a-schedule), only an overdue run of the old
+   * declaration can precede the start.
    *
-   * By default, the interval counts from when the group first stores it, and first runs one interval later. Restarts, pauses and changes
-   * that name no start keep counting from the previous start, also with another `everyMs`. Deleting the schedule, or changing it to a cron
-   * expression, forgets the start.
+   * By default, the interval counts from when the group first stores it, and first runs one interval later. The schedule keeps that start
+   * through restarts and pauses. It also keeps the start through a change without `startAt`, even if `everyMs` changes. Deleting the
+   * schedule, or changing it to a cron expression, forgets the start.
    */
   readonly startAt?: Date | number | string | undefined;
 }
@@ -41,7 +42,8 @@ export interface TimingOptions {
   readonly graceMs?: number;
   /**
    * How missed occurrences are handled: `once` runs a single job for all of them, and `skip` runs none. Default `once`. A warning reports
-   * the occurrences that get no job of their own. A job that was enqueued on time runs however long it has waited; `overlap` limits that.
+   * the occurrences that get no job of their own. A job that was enqueued on time never counts as missed, however long it waits for a
+   * worker. Use `overlap` to keep such jobs from piling up.
    */
   readonly missed?: 'once' | 'skip';
   /**
@@ -50,11 +52,11 @@ export interface TimingOptions {
    *
    * - With `queue`, the default, the job waits in order, so all occurrences run after a long pause. A warning is logged when three runs
    *   have piled up, except while the schedule catches up.
-   * - With `skip`, the occurrence gets no job, so the first one runs after a long pause.
-   * - With `latest`, the job replaces those that have had no attempt, so the last one runs.
+   * - With `skip`, the occurrence gets no job, so only the oldest occurrence runs after a long pause.
+   * - With `latest`, the job replaces the earlier jobs that have had no attempt, so the newest occurrence runs after a long pause.
    *
-   * A run that was requested or requeued by hand is never skipped or replaced. A process logs a declared schedule's skipped or piled-up
-   * runs once, and again only after ten minutes without any, or when the pile has grown tenfold.
+   * A run that was requested or requeued by hand is never skipped or replaced. A process logs one warning when a declared schedule's runs
+   * are skipped or pile up. It warns again only after ten minutes without such runs, or when the backlog has grown tenfold.
    */
   readonly overlap?: 'queue' | 'skip' | 'latest';
 }
@@ -96,7 +98,10 @@ export interface RecentRun {
   readonly jobId?: string;
   /** The first 100 bytes of the reason why the job died. For skipped occurrences, it is `missed` or `overlap`. */
   readonly reason?: string;
-  /** The number of skipped occurrences, and the last of them. Counting stops after about 100 at once, and then sets `isAtLeast`. */
+  /**
+   * The number of skipped occurrences, and the last of them. If more than about 100 are skipped at once, `count` is only a lower bound, and
+   * `isAtLeast` is true.
+   */
   readonly skipped?: { readonly count: number; readonly isAtLeast: boolean; readonly lastAt: Date };
 }
 

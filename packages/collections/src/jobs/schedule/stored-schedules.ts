@@ -13,14 +13,14 @@ import { withCron } from './with-cron.ts';
 
 /**
  * The stored schedules of a queue. The group puts a job with a schedule's value at each occurrence, also while no process of the program
- * runs. The schedule's id is the `key` of its jobs. All calls need state machine version 5, and intervals and pauses version 6.
+ * runs. The schedule's id is the `key` of its jobs. All calls need state machine version 5. Intervals and pauses need version 6.
  *
  * - The runs of one schedule do not overlap unless you raise the queue's `keyConcurrency`.
  * - The leader computes the occurrences with its own time zone data, and logs the warnings, each kind at most once a minute.
- * - Schedules that are due at one instant are fired in batches of up to 200, between other writes. With `missed: 'skip'`, `graceMs` must
- *   cover the whole burst.
- * - While memory is full, `pause` and `resume` work, and jobs are put on a bounded reserve. When that is used up they are late, and count
- *   as missed after `graceMs`.
+ * - Schedules that are due at one instant are fired in batches of up to 200, between other writes. With `missed: 'skip'`, `graceMs` must be
+ *   longer than it takes to fire them all, or the last ones are skipped.
+ * - While memory is full, `pause` and `resume` work, and jobs are put within the [memory reserve](docs/reference/memory.md#the-reserve).
+ *   When the reserve is used up, occurrences are delayed, and count as missed after `graceMs`.
  * - A ticket needs `put` and `work` on the queue.
  */
 export class StoredSchedules<V> {
@@ -101,7 +101,7 @@ export class StoredSchedules<V> {
 
   /**
    * Puts a job for the schedule now, whatever its `overlap` is, and returns the job's `id` as `put` does. The job waits for earlier runs,
-   * and the occurrences stay as they are.
+   * and the schedule's regular times do not change.
    *
    * @throws SmaltiError `REJECTED` if the schedule does not exist.
    */

@@ -35,7 +35,10 @@ export interface Timing {
 /** The timings by their texts, because many stored schedules share one. */
 const timingCache = new Map<string, Timing>();
 
-/** @param where names the schedule in errors. @throws SmaltiError `BAD_OPTION` */
+/**
+ * @param where names the schedule in errors.
+ * @throws SmaltiError `BAD_OPTION`
+ */
 export function resolveTiming(where: string, given: string | Interval, options: TimingOptions): Timing {
   const { timeZone = 'UTC', missed = 'once', overlap = 'queue' } = options;
   const interval = parseInterval(where, given);
@@ -68,7 +71,10 @@ export function resolveTiming(where: string, given: string | Interval, options: 
   return timing;
 }
 
-/** Reads a stored text, which any client may have written. @throws SmaltiError `BAD_OPTION` */
+/**
+ * Reads a stored text, which any client may have written.
+ * @throws SmaltiError `BAD_OPTION`
+ */
 export function parseTiming(where: string, text: string): Timing {
   const known = timingCache.get(text);
   if (known !== undefined) return known;

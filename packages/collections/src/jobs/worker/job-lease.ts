@@ -346,7 +346,10 @@ export class JobLease {
     this.#progressSent = null;
   }
 
-  /** Returns the stored form of a value. @throws SmaltiError `ENCODING` */
+  /**
+   * Returns the stored form of a value.
+   * @throws SmaltiError `ENCODING`
+   */
   json(what: 'result' | 'step result' | 'progress', value: unknown, maxBytes: number): string {
     try {
       const text = toStored(JSON.stringify(value) ?? '', what);
@@ -360,7 +363,10 @@ export class JobLease {
     }
   }
 
-  /** Sends a command that the lease fences. @throws SmaltiError `REJECTED` if the lease is lost. */
+  /**
+   * Sends a command that the lease fences.
+   * @throws SmaltiError `REJECTED` if the lease is lost.
+   */
   async send(command: KvPlainCommand, options: CallOptions): Promise<void> {
     const { result } = await this.#execute(command, options);
     if (integerOf(result) !== 1) throw this.#markNotOwner();

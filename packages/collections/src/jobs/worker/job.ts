@@ -91,7 +91,10 @@ export class Job<V> {
     this.#codec = values;
   }
 
-  /** The job's data. It is decoded once for each attempt, and changes to it are not stored. @throws SmaltiError `ENCODING` if the queue's codec cannot decode it. */
+  /**
+   * The job's data. It is decoded once for each attempt, and changes to it are not stored.
+   * @throws SmaltiError `ENCODING` if the queue's codec cannot decode it.
+   */
   get value(): V {
     this.#decoded ??= { value: this.#codec.fromStored(this.#lease.job.value, this.id) };
     return this.#decoded.value;
@@ -132,21 +135,15 @@ export class Job<V> {
 
   /**
    * Calls `run`, stores its result with the job, and returns that result as JSON restores it. A later attempt gets the stored result
-   * without calling `run`. A step runs at least once: a crash between its effect and its record repeats it.
+   * without calling `run`. A step runs at least once: if the worker crashes before the result is stored, the next attempt calls `run`
+   * again.
    *
-   * Steps may run in parallel. Steps that are called together return in the order of their records in every attempt, so a race keeps its
-   * winner. A plain timer and a step that throws have no record, so make the timer of a race a step. The order costs about 1 ms for each
-   * call, and the records of parallel steps take one commit each, one after the other.
+   * - Steps may run in parallel. They return in the same order in every attempt, so a `Promise.race` of steps keeps its winner.
+   * - A name has up to 256 bytes. An attempt can use each name once, but may reuse the name of a step that has thrown.
+   * - Stored results survive `giveBack` and a requeue, and are deleted with their job.
+   * - If a result cannot be stored, the job moves to the dead-letter queue, because every retry would repeat the step's effect.
    *
-   * No step starts once the attempt has failed or ended, except inside a step that is still running. A browser cannot recognize such a call
-   * after an `await`, so it starts and awaits any step while another runs. The worker waits up to one lease for running steps.
-   *
-   * A step retries its record while the lease lasts. Once its share of the memory reserve is used, it frees its slot meanwhile, for up to
-   * 100 jobs or 16 MiB for each worker. The first step of another job may then give that job back and throw, without using an attempt.
-   * Catching that error does not keep the job. Before machine version 6, a step throws `REJECTED`, which costs no attempt either.
-   *
-   * A name has up to 256 bytes, and is free again if its step has thrown. Records survive `giveBack` and a requeue, and end with their job.
-   * A result that cannot be stored kills the job, because every retry would repeat the effect.
+   * The reference describes [steps during failures and while memory is full](docs/reference/jobs.md#steps).
    *
    * @example
    * ```ts
@@ -157,7 +154,8 @@ export class Job<V> {
    * ```
    *
    * @throws the error of `run`, or the reason of `signal`; SmaltiError `BAD_OPTION` if the attempt uses a name twice, `REJECTED` if the
-   * lease is lost; `UnrecoverableError` if the result is not JSON or exceeds 256 KiB, or if the job exceeds 1,000 steps or 1 MiB of them.
+   *   lease is lost; `UnrecoverableError` if the result is not JSON or exceeds 256 KiB, or if the job exceeds 1,000 steps or 1 MiB of step
+   *   results.
    */
   step<T>(name: string, run: () => T | PromiseLike<T>): Promise<T> {
     this.#steps ??= new Steps(this.#lease);
@@ -171,8 +169,9 @@ export class Job<V> {
   }
 
   /**
-   * Aborts when the lease is lost, at the time limit, when the job is cancelled, or when `close()` times out waiting for the job. A handler that
-   * stops early should throw. A client with 768 or more subscriptions learns of a cancellation only a round trip after this property is first read.
+   * Aborts when the lease is lost, at the time limit, when the job is cancelled, or when `close()` times out waiting for the job. A handler
+   * that stops early should throw. A client with 768 or more subscriptions starts to watch for cancellations only when this property is
+   * first read, which takes a round trip.
    */
   get signal(): AbortSignal {
     return this.#lease.signal;
@@ -188,7 +187,10 @@ export class Job<V> {
     return this.#lease.isLost;
   }
 
-  /** Acknowledges the job, which removes it. @throws SmaltiError `REJECTED` if the lease is lost, or an error of the group. */
+  /**
+   * Acknowledges the job, which removes it.
+   * @throws SmaltiError `REJECTED` if the lease is lost, or an error of the group.
+   */
   async done(options: DoneOptions = {}): Promise<void> {
     const call = this.#lease.at.callOf(options, DONE_OPTIONS);
     this.#warnIfResultDropped(options.result);
@@ -228,7 +230,10 @@ export class Job<V> {
     );
   }
 
-  /** Extends the lease to `leaseMs` from now. @throws SmaltiError `REJECTED` if the lease is lost, or an error of the group. */
+  /**
+   * Extends the lease to `leaseMs` from now.
+   * @throws SmaltiError `REJECTED` if the lease is lost, or an error of the group.
+   */
   async extend(options: CallOptions = {}): Promise<void> {
     if (!this.ended) await this.#lease.extend(options);
   }
@@ -237,9 +242,7 @@ export class Job<V> {
    * Gives the job back as if it had not been taken, so the attempt is not counted. It can be taken again after `delayMs`, by default at once,
    * and keeps its turn and its slot among the jobs of its key.
    *
-   * It first waits up to one lease for running steps. For a job from `take`, that is half of the remaining lease, unless a step has thrown.
-   * A step that makes this call is neither awaited nor recorded. After an `await`, a browser assumes that the call comes from a step if
-   * exactly one is running and none has thrown. A listener of an event that fires outside of the step does not count as that step.
+   * The call first [waits for running steps](docs/reference/jobs.md#ending-an-attempt-while-steps-run), for up to `leaseMs`.
    */
   async giveBack(delayMs?: number): Promise<void> {
     // A program may use this method as a listener, which receives an error or an event.
