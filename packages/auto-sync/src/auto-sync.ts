@@ -11,19 +11,21 @@ export interface AutoSyncOptions {
    */
   readonly choose?: 'cheapest' | 'first';
   /**
-   * The name of the combined strategy, which must be the same on all nodes. Children are addressed by position, so to change them in a
-   * running group, add a second `autoSync` strategy under another name, and remove the old strategy in a later rolling restart. Default:
-   * `auto-sync`.
+   * The name of the combined strategy, which must be the same on all nodes. Messages address a child strategy by its position, so the
+   * children under one name cannot change. To change them in a running group, add a second `autoSync` strategy under another name, and
+   * remove the old strategy in a later rolling restart. Default: `auto-sync`.
    */
   readonly name?: string;
 }
 
 /**
- * Combines several sync strategies into one that chooses between them by estimated cost. Every node serves all of them. The combined
- * signature includes each child's, so nodes with different children cannot use it together.
+ * Combines several sync strategies into one that chooses between them by estimated cost. The given strategies are its *children*, and
+ * every node serves all of them. The combined signature includes the signature of each child, so two nodes can use the combined strategy
+ * together only if they have the same children.
  *
  * @param strategies the children in order of preference, which breaks ties. The order does not affect the group id.
- * @throws SmaltiError `BAD_OPTION` for an item that is no strategy, no strategies, more than 16, duplicate names, or an unknown `choose`.
+ * @throws SmaltiError `BAD_OPTION` if the list is empty or has more than 16 items, an item is not a strategy, two strategies have the same
+ * name, or the value of `choose` is unknown.
  *
  * @example
  * ```ts

@@ -4,7 +4,10 @@ import { inModuleScope } from './module-scope.ts';
 /** The longest delay that a Node.js timer supports. For longer delays the timer is rearmed. */
 const MAX_DELAY_MS = 2 ** 31 - 1;
 
-/** The Node.js clock: monotonic time since process start, the machine's wall clock, and timers that never fire early, nor in a request's async context. */
+/**
+ * The Node.js clock: monotonic time since process start, the machine's wall clock, and timers. A timer never fires early, and its callback
+ * runs outside the async context of the request that has set it.
+ */
 export const nodeClock: Clock = Object.freeze({
   now: () => performance.now(),
   wallNow: () => Date.now(),

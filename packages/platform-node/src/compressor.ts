@@ -208,8 +208,8 @@ export const nodeCompressor: Compressor = createCompressor(
 );
 
 /**
- * Creates a deterministic compressor for tests on virtual time. It has only `deflate`, and works on the main thread in a later
- * turn of the scheduler. It does not search for matches, because zlib finds different ones on different processors.
+ * Creates a deterministic compressor for tests on virtual time. It has only `deflate`, and works on the main thread in a later turn of the
+ * scheduler. It does not search for repeated byte sequences, because zlib finds different ones on different processors.
  */
 export function inlineCompressor(scheduler: Pick<Scheduler, 'nextTurn'>): Compressor {
   const finish = (result: Uint8Array, done: Callback): void => scheduler.nextTurn(() => done(null, result));

@@ -39,8 +39,8 @@ export interface NodePlatform {
   /** Always set by {@link nodePlatform}. */
   readonly compressor?: Compressor;
   /**
-   * Runs `work`, and terminates it after `ms`, in which case the result is false. Always set by {@link nodePlatform}.
-   * With `onPromise`, it also reports each promise that `work` creates, and makes `process.exit` throw during `work`.
+   * Runs `work`. If `work` takes longer than `ms`, the watchdog terminates it and returns false. Always set by {@link nodePlatform}. With
+   * `onPromise`, it also reports each promise that `work` creates, and makes `process.exit` throw during `work`.
    */
   readonly watchdog?:
     | ((ms: number, work: () => void, onPromise?: (promise: Promise<unknown>) => void) => boolean)

@@ -54,10 +54,10 @@ export interface OpenChunks {
  * Opens the checkpoint store of one group on a node, or creates the store if the directory is empty. Call it once each time the node
  * starts. The directory stays locked until the store is closed or the process exits.
  *
- * Damaged chunks do not prevent opening. They count as missing once they are found, as does a checkpoint whose manifest is damaged or
- * unreadable.
+ * Damaged chunks do not prevent opening. A chunk counts as missing once its damage is found. A checkpoint counts as missing if its
+ * manifest is damaged or unreadable.
  *
- * It is the default of `openSmalti`. To use it in `composeNode`, pass `plugins: { checkpointStore: openChunks }`.
+ * This store is the default checkpoint store of `openSmalti`. To use it in `composeNode`, pass `plugins: { checkpointStore: openChunks }`.
  *
  * It fails with one of these codes:
  * - `STORAGE_FOREIGN`: the directory belongs to another owner or another program.

@@ -7,8 +7,8 @@ export interface ChunksOptions {
   /** The approximate maximum number of bytes written with one fsync: 4 KiB to 16 MiB. The default is 4 MiB. */
   readonly batchBytes?: number;
   /**
-   * How long garbage collection waits after some chunks may have become garbage. By default it waits 1,000 ms, and a store of more than
-   * 16 MiB also waits until a round is worth its cost, or the disk is full. An explicit value is the whole delay.
+   * How long garbage collection waits after some chunks may have become garbage. By default it waits 1,000 ms. A store of more than 16 MiB
+   * then waits further, until a collection is worth its cost or the disk is full. If you set this option, there is no such further wait.
    */
   readonly collectAfterMs?: number;
   /**

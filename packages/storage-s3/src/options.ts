@@ -11,7 +11,7 @@ import {
 export interface S3ArchiveOptions {
   /**
    * `s3://bucket` or `s3://bucket/prefix`. The bucket must exist. The query may set `endpoint`, `region`, `addressing`, `auth`, `sse` and
-   * `sseKmsKeyId`; an option overrides the parameter of its name.
+   * `sseKmsKeyId`; an option overrides the query parameter of the same name.
    */
   readonly url: string;
   /** The URL of a server other than AWS, without the bucket. Default: `AWS_ENDPOINT_URL_S3`, `AWS_ENDPOINT_URL`, or else AWS. */

@@ -57,7 +57,7 @@ export interface OpenWal {
  * Opens a node's log store and verifies all of it, or creates the store if the directory is empty. Call it once each time the
  * node starts. The directory stays locked until the store is closed or the process exits.
  *
- * It is the default of `openSmalti`. To use it in `composeNode`, pass `plugins: { logStore: openWal }`.
+ * This store is the default log store of `openSmalti`. To use it in `composeNode`, pass `plugins: { logStore: openWal }`.
  *
  * It fails with one of these codes:
  * - `STORAGE_FOREIGN`: the directory belongs to another node or another program.

@@ -101,8 +101,8 @@ export class RequestTable {
   }
 
   /**
-   * Records the value of `cx.arrivingAt(peer)`. Call it for each peer before `expire`. Returns true if only the arriving bytes keep one of
-   * the peer's requests from timing out, so that new requests had better go to other peers.
+   * Records the value of `cx.arrivingAt(peer)`. Call it for each peer before `expire`. Returns true if one of the peer's requests would
+   * have timed out without the arriving bytes. New requests should then go to other peers.
    */
   arriving(peer: PeerId, at: number | undefined, now: number): boolean {
     if (at !== undefined) this.#arrivingAt.set(peer, at);

@@ -95,7 +95,10 @@ export class ArchiveClient {
     return null;
   }
 
-  /** Also succeeds if the store refuses the write and already has the object, as a write-once bucket does. */
+  /**
+   * Stores an object under `key`. If the store refuses the write but already has the object, as a write-once bucket may, the call
+   * succeeds.
+   */
   put(key: string, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
     const send = async (attempt: AbortSignal): Promise<void> => {
       try {
@@ -119,7 +122,9 @@ export class ArchiveClient {
     );
   }
 
-  /** Returns true if the archive has an object, also in cold storage. It reads one byte, which costs less than a listing. */
+  /**
+   * Returns true if the archive has the object, even if the object is in cold storage. It reads one byte, which costs less than a listing.
+   */
   async has(key: string, signal: AbortSignal): Promise<boolean> {
     try {
       return (await this.get(key, { offset: 0, length: 1 }, signal)) !== null;

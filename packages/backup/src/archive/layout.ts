@@ -39,7 +39,10 @@ export interface ArchivedCheckpoint {
   readonly root: ChunkName;
   /** The first 16 hex digits of the manifest's SHA-256. */
   readonly checksum: string;
-  /** The id of the epoch that contains `index`. Only a checkpoint in layout 2 has this field and the next two. */
+  /**
+   * The id of the epoch (a section of the cluster's archived history) that contains `index`. Only a checkpoint in
+   * [layout 2](docs/reference/backups.md#layouts) has this field and the next two.
+   */
   readonly epoch?: string;
   /** How far group time was ahead of calendar time at that index, in milliseconds. */
   readonly leadMs?: number;

@@ -15,7 +15,10 @@ export class RestorePoint {
   readonly index: number;
   /** The calendar time of the checkpoint, or of the last entry that `entries` has yielded. */
   time: number;
-  /** For a point that a time has selected: the states after which the clock jumped over that time. They include this one if the clock never showed the time. */
+  /**
+   * If this point was selected by a time, the list has each state after which the cluster's clock jumped over that time. If the clock
+   * never showed that time, this point is itself in the list.
+   */
   skipped: readonly LogPoint[] = [];
   readonly #client: ArchiveClient;
   readonly #segments: readonly Segment[];
@@ -44,7 +47,7 @@ export class RestorePoint {
   }
 
   /**
-   * Returns the skip entries after the checkpoint, also those after `index`.
+   * Returns the entries that `smalti skip` has logged after the checkpoint, including those after `index`.
    * @throws SmaltiError `ARCHIVE_FAILED`; `STORAGE_CORRUPT`, whose `details.segment` is the first index that cannot be read.
    */
   async skips(signal: AbortSignal): Promise<readonly Entry[]> {

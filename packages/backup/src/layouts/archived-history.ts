@@ -40,7 +40,10 @@ export class ArchivedHistory {
   readonly host: string | null;
   /** The state from which the cluster was restored or recovered, or null if the archive records none. */
   readonly origin: ClusterOrigin | null;
-  /** The last index that this history shares with the one that it left, and the calendar time of its next entry. Null if it left none. */
+  /**
+   * The point at which this history branched off another one: the last index that both share, and the calendar time of this history's next
+   * entry. Null if this history is not a branch.
+   */
   readonly branchedAt: LogPoint | null;
   /** The history that an older release has continued in layout 1 after the switch to layout 2, or null. */
   readonly lateOld: ArchivedHistory | null;
@@ -75,7 +78,7 @@ export class ArchivedHistory {
   }
 
   /**
-   * Lists the histories of a cluster that have a checkpoint, the one with the highest index first.
+   * Lists those histories of a cluster that have a checkpoint. The history with the highest index comes first.
    * @throws SmaltiError `ARCHIVE_FAILED`.
    */
   static async list(
@@ -144,7 +147,10 @@ export class ArchivedHistory {
     );
   }
 
-  /** Reads the manifests, and returns the size of each checkpoint that needs no object that is lost or in cold storage. */
+  /**
+   * Reads the manifests, and returns the size of each usable checkpoint. A checkpoint is usable if none of its objects is lost or in cold
+   * storage.
+   */
   async wholeCheckpoints(signal: AbortSignal): Promise<ReadonlyMap<ArchivedCheckpoint, number>> {
     const sizes = new Map<ArchivedCheckpoint, number>();
     const lackingPacks = new Map<ArchivedCheckpoint, number>();
@@ -171,7 +177,7 @@ export class ArchivedHistory {
     return sizes;
   }
 
-  /** Returns the pairs of consecutive checkpoints of which the second has lost a quarter of the size or more. */
+  /** Returns the pairs of consecutive checkpoints in which the second is over 25% smaller than the first. */
   drops(
     sizes: ReadonlyMap<ArchivedCheckpoint, number>,
   ): (readonly [ArchivedCheckpoint, ArchivedCheckpoint])[] {
@@ -207,9 +213,10 @@ export class ArchivedHistory {
   }
 
   /**
-   * Finds the way to a state from one of these checkpoints. Returns null if the state lies in no range.
-   * @throws SmaltiError `ARCHIVE_FAILED`, `STORAGE_CORRUPT`; `BAD_OPTION` if the cluster's clock was set back, and a time may mean each of
-   * the states in `details.points`.
+   * Finds the checkpoint, among the given ones, and the log entries from which the wanted state can be restored. Returns null if the state
+   * lies outside all restorable ranges.
+   * @throws SmaltiError `ARCHIVE_FAILED`, `STORAGE_CORRUPT`; `BAD_OPTION` if the cluster's clock was set back, so that the time matches
+   * several states. `details.points` lists them.
    */
   async find(
     target: RestoreTarget,
@@ -272,8 +279,8 @@ export interface ArchivedCluster {
 }
 
 /**
- * Lists the clusters that have a checkpoint, the one with the newest backup last. Checkpoints alone would not show that order, because a
- * restored cluster begins with an old one.
+ * Lists the clusters that have a checkpoint. They are ordered by the time of their last archived entry or checkpoint, with the newest
+ * last. Entries count too, because a restored cluster begins with an old checkpoint.
  * @throws SmaltiError `ARCHIVE_FAILED`, `STORAGE_VERSION`.
  */
 export async function listClusters(client: ArchiveClient, signal: AbortSignal): Promise<ArchivedCluster[]> {

@@ -82,8 +82,9 @@ export class LogUploader {
   }
 
   /**
-   * Checks that the archive still has the newest checkpoint on the path and the segments after it, and uploads lost segments again. It
-   * lists only the log's end. Returns the ids of the listed segments that are not on the path, which another writer has put there.
+   * Checks that the archive still has the newest checkpoint from which this uploader's log can be restored, and the log segments after
+   * that checkpoint. It uploads lost segments again. It lists only the end of the archived log, and returns the ids of the listed segments
+   * that another writer has uploaded.
    * @throws as `upload` does.
    */
   async check(signal: AbortSignal): Promise<readonly string[]> {

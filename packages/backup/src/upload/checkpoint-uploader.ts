@@ -52,8 +52,8 @@ export interface UploaderOptions {
   /** Decides which older checkpoints stay in the archive. Default: `DEFAULT_RETENTION`. */
   readonly retention?: Retention;
   /**
-   * A longer gap between two checkpoints may be a jump of a wrong clock, so nothing is deleted by age for a day after it. In milliseconds.
-   * Default: a day.
+   * The longest normal interval between two checkpoints, in milliseconds. A longer interval may mean that a wrong clock has jumped, so for
+   * a day afterwards no backup is deleted because of its age. Default: a day.
    */
   readonly maxGapMs?: number;
   /** The maximum size of a pack. Default and maximum: 8 MiB. */
@@ -72,11 +72,17 @@ export interface Upload {
   readonly signal: AbortSignal;
   /** How far group time is ahead of calendar time, in milliseconds. Retention also keeps what is recent by the calendar. Default: 0. */
   readonly leadMs?: number;
-  /** Returns the lead at the checkpoint's entry, by which the checkpoint is dated. Default: `leadMs`. */
+  /**
+   * Returns how far group time was ahead of calendar time at the checkpoint's entry. The result determines the checkpoint's date. Default:
+   * `leadMs`.
+   */
   readonly leadAt?: (checkpoint: LogPoint) => Promise<number>;
   /** Called and awaited after each small step. The caller can renew its lease and yield to other work. */
   readonly pace?: () => Promise<void>;
-  /** Lets the uploader recognize the backups of a copied data directory. Without it, only a fork that shows in the archive's keys is seen. */
+  /**
+   * Lets the uploader recognize the backups of a copied data directory. Without this evidence, the uploader detects a second history only
+   * if the keys of the archived objects reveal it.
+   */
   readonly evidence?: HistoryEvidence | undefined;
   /** True if an earlier upload of this cluster to this archive has succeeded. An empty archive is then reported. */
   readonly expectsBackups?: boolean;
@@ -125,7 +131,7 @@ export class CheckpointUploader {
     this.#historyKeeper = historyKeeper;
   }
 
-  /** The problems that the last upload found, although they did not fail it. */
+  /** The problems that the last upload found, and that were not severe enough to make it fail. */
   get warnings(): readonly string[] {
     return [...this.#warnings.values()];
   }

@@ -23,7 +23,10 @@ const SIZE_DROP_RATIO = 0.75;
 /** A wall clock may be this far behind the stamps that it gave. */
 const CLOCK_TOLERANCE_MS = 3_600_000;
 
-/** Which generations are kept. A generation is deleted only if no rule keeps it. */
+/**
+ * These rules decide which generations an archive keeps. A generation is a full copy of the state, with its later increments. A generation
+ * is deleted only if no rule keeps it.
+ */
 export interface Retention {
   /** How many of the newest complete generations are kept; at least 1. */
   readonly generations: number;
@@ -33,8 +36,9 @@ export interface Retention {
    */
   readonly days: number;
   /**
-   * Also keeps the generations of the last 24 hours, thinned out to 30 times the state's size, and for `days` those around the newest and
-   * the largest drop in size. It has no effect if `days` is 0. Default: false.
+   * If true, the generations of the last 24 hours are kept too. Some of them are deleted if together they exceed 30 times the state's
+   * size. The generations just before and after two sharp drops in the state's size are also kept: the newest drop and the largest drop
+   * within `days`. The option has no effect if `days` is 0. Default: false.
    */
   readonly keepsLastDay?: boolean;
 }

@@ -13,8 +13,8 @@ export interface LogSource {
   /** Returns the agreed checkpoints on this node, oldest first. */
   checkpoints(): readonly Manifest[];
   /**
-   * Returns how far group time was ahead of calendar time at the first of some consecutive entries, in milliseconds, and how many of them
-   * share that lead: at least one.
+   * Dates some consecutive entries. It returns the lead at the first entry, which is how far group time was ahead of calendar time, in
+   * milliseconds. It also returns how many of the entries have that same lead, which is at least one.
    * @param previousMs the lead at the previous entry, if that is archived.
    */
   date(

@@ -27,8 +27,8 @@ export interface Runner {
 }
 
 /**
- * Registers the cases with a test runner under one name. A case that cannot run is shown as skipped, with its reason.
- * Jest cannot skip a test that has started, so a reason that a case finds while it runs is printed as a warning there.
+ * Registers the cases with a test runner under one name. A case that cannot run is shown as skipped, with its reason. Jest cannot skip a
+ * test that has started. If a case finds out only then that it cannot run, the reason is printed as a warning.
  *
  * @example
  * ```ts

@@ -84,8 +84,9 @@ function addReference(usage: Usage): () => void {
 }
 
 /**
- * Declares that a function may receive arrays from a {@link BufferPool}, and returns it. The function must not use them after it has
- * returned, unless it calls {@link retainBuffer}, and must pass them on only to other borrowers. Other functions receive copies.
+ * Declares that a function may receive arrays from a {@link BufferPool}, and returns that function. The function must not use the arrays
+ * after it has returned, unless it calls {@link retainBuffer}, and must pass them on only to other borrowers. Other functions receive
+ * copies.
  *
  * The declaration belongs to this function object, so a wrapper or an overriding method does not inherit it.
  */

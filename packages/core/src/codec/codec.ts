@@ -3,8 +3,10 @@ import { sharedState } from '../vocabulary/shared-state.ts';
 /**
  * Converts values to bytes and back. Encoding must be deterministic, and `decode(encode(v))` must equal `v`. A codec for untrusted input
  * must throw on any bytes it could not have produced, and never read past their end. Both methods are synchronous, and their result may
- * share memory with their argument. The runtime copies the bytes that it gets from the codec of a state machine or a strategy, and those
- * that it passes to one, so buffers may be reused and decoded values may be kept and changed.
+ * share memory with their argument.
+ *
+ * For the codec of a state machine or a sync strategy, the runtime copies the result of `encode` and the argument of `decode`. Such a
+ * codec may therefore reuse its buffers, and the decoded values may be kept and changed.
  */
 export interface Codec<T> {
   /** Returns the bytes of a value. The same value must always give the same bytes. */
@@ -17,7 +19,7 @@ const copyFreeCodecs = sharedState('copyFreeCodecs', new WeakSet<object>());
 
 /**
  * Returns `codec`, and records that nothing ever changes the bytes that its `encode` returns or its `decode` receives. The runtime then
- * saves the copies.
+ * does not copy those bytes.
  *
  * The copies take about a quarter of the CPU time of a trivial machine with commands of 128 bytes. Without them, **a change to those
  * bytes corrupts the log.** This function marks the codec itself, so pass a copy of a shared one: `withoutCopies({ ...bytesCodec })`.

@@ -6,8 +6,8 @@ import type { PluginDescriptor } from './descriptor.ts';
  * Each list holds patterns. A pattern is a whole name, or a prefix followed by `*`. Locks, job queues and rate limiters each have their own
  * namespace, whereas collections and topics share one.
  *
- * A node checks every name of a call, including the steps and conditions of a transaction. A call that is not granted fails with
- * `DENIED`. So does a read that is not paged and would take more work than a command may.
+ * A node checks every name of a call, including the steps and conditions of a transaction. A call that is not granted fails with `DENIED`.
+ * A read also fails with `DENIED` if it is not split into pages and would exceed the work limit of one command.
  *
  * A schedule `NAME` needs both `put` and `work` on the queue `schedule:NAME`.
  */
@@ -22,16 +22,16 @@ export interface TicketGrants {
   /**
    * The locks and elections in which the holder may take part.
    *
-   * Their holders must trust each other, because each chooses the number of permits.
+   * All ticket holders that may use a lock must trust each other, because each caller chooses the lock's number of permits.
    */
   readonly lock?: readonly string[];
   /**
    * The job queues to which the holder may add jobs.
    *
-   * The holder may also read the queue's counters, and the status and the result of the jobs whose ids it knows. An id has 32 random
-   * bits beside its time, and a node lets a subject look up only 500 unknown ids or deduplication keys a second. So one subject needs
-   * about 50 days on one node to find a job whose time it knows. If anybody can create subjects, keep `keepResultMs` short, or give each
-   * user a queue of their own.
+   * The holder may also read the queue's counters, and the status and the result of the jobs whose ids it knows. A job id consists of a
+   * timestamp and 32 random bits. A node lets one ticket subject look up only 500 unknown ids or deduplication keys a second. A subject
+   * that knows a job's timestamp therefore needs about 50 days on one node to guess the id. If anybody can create subjects, keep
+   * `keepResultMs` short, or give each user a queue of their own.
    *
    * A `dedupKey` is no secret: a holder that guesses one learns the id of its job, and can replace that job's value and deadline with
    * `debounceMs`.
@@ -46,7 +46,7 @@ export interface TicketGrants {
   /**
    * The batches of jobs that the holder may add to and wait for. Putting a job also needs `put` on its queue.
    *
-   * The holder may also open, read and cancel these batches in whichever queues their jobs are. A worker needs this grant only to read
+   * The holder may also open, read and cancel these batches, whichever queues hold their jobs. A worker needs this grant only to read
    * `job.batch` or `job.after`.
    */
   readonly batch?: readonly string[];
@@ -54,7 +54,10 @@ export interface TicketGrants {
   readonly limit?: readonly string[];
   /** The node ids under which the holder may join the group. */
   readonly join?: readonly string[];
-  /** The queries of a service or a defined machine that the holder may send. Nodes up to release 0.5.0 ignore this grant and the next. */
+  /**
+   * The queries of a service or a defined machine that the holder may send. Nodes up to release 0.5.0 ignore the grants `query` and
+   * `command`.
+   */
   readonly query?: readonly string[];
   /**
    * The commands of a service or a defined machine that the holder may send. No client can call an internal command or an action, even
@@ -74,7 +77,7 @@ export interface TicketGrants {
   /**
    * Allows every call of a client, including scripts and operations that name no key. It does not include `join`.
    *
-   * Calls such as `queues()` and `schedules()` need it, and so do the topics of keyspace notifications.
+   * This grant is required for calls such as `queues()` and `schedules()`, and for the topics of keyspace notifications.
    */
   readonly all?: boolean;
 }

@@ -13,9 +13,9 @@ export interface Clock {
   /** Calls `fire` once, after at least `delayMs`, and never synchronously. */
   setTimer(delayMs: number, fire: () => void): Timer;
   /**
-   * A clock that keeps running while this one is suspended, like `CLOCK_BOOTTIME` beside `CLOCK_MONOTONIC`. Timeouts that a program has
-   * chosen use it, and so does the idle time of client sessions; heartbeats and leases never do. A test cluster suspends its clocks to
-   * skip idle time. Default: this clock.
+   * A clock that keeps running while this one is suspended, like `CLOCK_BOOTTIME` beside `CLOCK_MONOTONIC`. The continuous clock measures
+   * the timeouts that a program has chosen, and the idle time of client sessions. Heartbeats and leases never use it. A test cluster
+   * suspends its clocks to skip idle time. Default: this clock.
    */
   readonly continuous?: Clock;
 }
@@ -51,8 +51,8 @@ export interface Pacer {
    */
   extendSlice?(stepMs: number, sliceMs: number): boolean;
   /**
-   * Returns the total milliseconds that the event loop has spent waiting for events. A node that catches up declines compression while
-   * it does not wait. Without this method, it always accepts compression.
+   * Returns the total milliseconds that the event loop has spent waiting for events. A node that catches up declines compression while its
+   * event loop has no idle time. Without this method, the node always accepts compression.
    */
   idleMs?(): number;
 }

@@ -113,8 +113,8 @@ export interface Disk {
   /** The location of the disk for messages, e.g. an absolute path. */
   readonly location: string;
   /**
-   * Opens an existing file or creates a new one, according to `mode`, and passes it to `done`. It fails with `missing` or `exists`
-   * otherwise.
+   * Opens an existing file or creates a new one, according to `mode`, and passes it to `done`. It fails with `missing` if the file to open
+   * does not exist, and with `exists` if the file to create already exists.
    */
   open(path: string, mode: OpenMode, done: DiskCallback<DiskFile>): void;
   /**

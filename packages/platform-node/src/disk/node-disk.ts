@@ -24,8 +24,9 @@ import { retryTemporaryErrors, type SystemCall } from './retry.ts';
 /** The options of {@link openDisk}. */
 export interface NodeDiskOptions {
   /**
-   * Where calls wait for the device. By default, a writable disk has [a thread of its own](docs/reference/opening.md#disk-threads), so a
-   * stalled device does not block the event loop, and a full thread pool does not delay the disk.
+   * Selects the thread on which disk calls wait for the device. By default, a writable disk has
+   * [a thread of its own](docs/reference/opening.md#disk-threads), so a stalled device does not block the event loop, and a full thread
+   * pool does not delay the disk.
    *
    * - `pool`: in the libuv thread pool, behind the application's own jobs. This saves the thread's memory, and is the default with `readOnly`.
    * - `inline`: `writeAndSync` waits on the main thread, and other calls in the pool. On a fast device a sync takes about half the time

@@ -35,10 +35,11 @@ export interface CheckpointOwner {
 /**
  * Options for checkpoints, which allow log compaction, fast restarts and catch-up by snapshot. They require a `SnapshotStateMachine`.
  *
- * These options do not affect the group id, so members may use different values. A member keeps its whole log if it has no checkpoints, or
- * if its log is on disk and its checkpoints are in memory.
- * In the second case, it also cannot join a group whose log is compacted. The sync strategies must allow compaction too, which
- * `logReplay()` alone never does. Entries that a node still needs to catch up are kept.
+ * These options do not affect the group id, so members may use different values.
+ *
+ * A member without checkpoints keeps its whole log. A member with its log on disk and its checkpoints in memory also keeps its whole log,
+ * and cannot join a group whose log is compacted. The sync strategies must allow compaction too, which `logReplay()` alone never does.
+ * Entries that a node still needs to catch up are kept.
  *
  * Checkpoints and installs time out only if they stop making progress. Peers keep an outdated checkpoint for one joining node for at
  * most the `maxLeaseMs` of `snapshotSync`, by default six hours, so raise that option for slower transfers.
@@ -53,12 +54,13 @@ export interface CheckpointOptions {
   readonly store: SnapshotStore;
   /**
    * A checkpoint is due after this many bytes of log. At least 4 KiB. Default 64 MiB, or half the size of the last checkpoint if that is
-   * more, which bounds write amplification. By default, a paged node also requests one after 8 MiB if few keys have changed.
+   * more, which bounds write amplification. By default, a paged node also requests a checkpoint after 8 MiB of log if few keys have
+   * changed.
    */
   readonly everyBytes?: number;
   /**
-   * A checkpoint is also due after this many entries. Default 1,000,000, provided that the entries total at least half the size of the
-   * last checkpoint.
+   * A checkpoint is also due after this many entries. By default, it is due once there are 1,000,000 new entries and their total size is
+   * at least half that of the last checkpoint.
    */
   readonly everyEntries?: number;
   /** A checkpoint is also due after this many milliseconds, if the state may have changed since the last one. Default one hour. */
@@ -70,8 +72,8 @@ export interface CheckpointOptions {
   readonly fullEveryMs?: number;
   /**
    * How many bytes of log are kept before the newest checkpoint, for slightly lagging followers. The log is always kept back to the
-   * second-newest checkpoint, in case the newest is corrupt. Default 16 MiB. By default, a paged node also keeps as much log as half
-   * its state, up to 256 MiB.
+   * second-newest checkpoint, in case the newest is corrupt. Default 16 MiB. By default, a paged node also does not compact its log below
+   * half the size of its state, or below 256 MiB if that is less.
    */
   readonly keepBytes?: number;
   /**
@@ -90,7 +92,8 @@ export interface CheckpointOptions {
   readonly saver?: DivergedStateSaver | null;
   /**
    * The format and chunking parameters. The leader's setting applies. Default `DEFAULT_CHECKPOINT_FORMAT`, which a group with a paged
-   * member converts to version 2. Version 1 on any member prevents that conversion. Version 2 applies once every member supports it.
+   * member converts to version 2. If any member sets this option to a format of version 1, the group does not convert. A format of version
+   * 2 takes effect once every member supports that version.
    *
    * A conversion to version 2 with the same `maxBytes` is spread over many checkpoints. After any other change, one checkpoint rewrites
    * the whole state, and the writes of a paged group may wait for it.
@@ -100,8 +103,8 @@ export interface CheckpointOptions {
   readonly format?: CheckpointFormat;
   /**
    * Makes the state machine read the newest checkpoint on demand, and hold only its changes in memory. It requires a machine with
-   * `openSnapshot`, and a durable store with `getNow`. It can be switched at any restart, and members may differ. By default the whole
-   * state is in memory.
+   * `openSnapshot`, and a durable store with `getNow`. You can turn paging on or off at any restart, and a group may mix paged and unpaged
+   * members. By default the whole state is in memory.
    */
   readonly paging?: PagingOptions;
 }
@@ -119,8 +122,8 @@ export interface PagingOptions {
   /** The limit of the cache of chunks, in bytes. Default 64 MiB. */
   readonly cacheBytes?: number;
   /**
-   * The bytes of changes in memory above which the node requests a checkpoint. Applying then slows down, so that the changes stay within
-   * twice this size, or four times in a catch-up. At least 4 KiB. Default 16 MiB.
+   * The bytes of changes in memory above which the node requests a checkpoint. The node then applies entries more slowly, so that the
+   * changes stay within twice this size. While the node catches up, they may reach four times this size. At least 4 KiB. Default 16 MiB.
    */
   readonly overlayBytes?: number;
 }

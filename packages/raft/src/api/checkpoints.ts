@@ -71,7 +71,10 @@ export interface CheckpointStatus {
   readonly pruned: Index;
   /** The reason why this node's state is quarantined, or null. */
   readonly diverged: string | null;
-  /** The alarm about a state that diverged, which outlasts the repair, or about a disputed checkpoint, until one is agreed. Absent if there is none. */
+  /**
+   * An alarm about a diverged state or a disputed checkpoint. The alarm about a diverged state stays after the repair. The alarm about a
+   * disputed checkpoint stays until another checkpoint is agreed. Absent if there is none.
+   */
   readonly divergenceAlarm?: string;
   /** Absent without paging. */
   readonly paging?: PagingStatus;
@@ -83,7 +86,7 @@ export interface PagingStatus {
   readonly cacheBytes: number;
   /** The limit of the cache. */
   readonly maxCacheBytes: number;
-  /** The memory of the changes that no checkpoint on this disk has yet. */
+  /** The memory used by the overlay, which holds the changes that are not yet in a checkpoint on this node's disk. */
   readonly overlayBytes: number;
   /** The size of the overlay above which the node requests a checkpoint. */
   readonly maxOverlayBytes: number;

@@ -42,14 +42,14 @@ export interface ComposeOptions extends Pick<NodeOptions, 'markEveryMs'> {
      * log, so with a log in memory, use `MemorySnapshotStore`. Default: none, and the whole log is kept.
      */
     readonly checkpointStore?: PluginFactory<CheckpointStoreContext, SnapshotStore> | undefined;
-    /** Opens the transport between nodes, such as `wsTransport`, or is a `memoryHub`. */
+    /** A factory that opens the transport between nodes, such as `wsTransport`. The result of `memoryHub` is accepted too. */
     readonly transport:
       | PluginFactory<Platform & Pick<ComposeOptions, 'listen' | 'advertise'>, Transport>
       | TransportHub;
   };
 }
 
-/** The options of a composed node's `join`. They extend {@link JoinOptions} by keys as text, and need no open checkpoint store. */
+/** The options of a composed node's `join`. Unlike {@link JoinOptions}, they accept keys as strings, and need no open checkpoint store. */
 export interface ComposedJoinOptions<Command, Query, Result>
   extends Omit<JoinOptions<Command, Query, Result>, 'keys' | 'sync' | 'checkpoints'> {
   /** The group keys, as in {@link JoinOptions.keys}. A string stands for its UTF-8 bytes. */
@@ -68,7 +68,7 @@ export interface ComposedNode extends SmaltiNode {
   /** The address at which peers reach this node. If `listen` has port 0, this address has the port that was chosen. */
   readonly address: string;
   /**
-   * Opens the group's log and checkpoint store, and starts taking part. Resolves possibly before the cluster is bootstrapped.
+   * Opens the group's log and checkpoint store, and starts taking part. The promise may resolve before the cluster is bootstrapped.
    *
    * Rejects with `PLUGIN_MISMATCH`, `BAD_OPTION` or a `STORAGE_*` code. The checkpoint store that it opened is then closed, and the node
    * stays open.

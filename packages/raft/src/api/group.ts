@@ -120,7 +120,7 @@ export interface JoinOptions<Command, Query, Result> {
    * list fails with `STORAGE_FOREIGN`.
    *
    * A node with a compacted log must keep a strategy that can install checkpoints. No node compacts its log while it knows of a member
-   * that lacks one.
+   * without such a strategy.
    */
   readonly namedBy?: readonly Pick<AnyStateSync, 'signature'>[];
   /** The signatures of the validators that decide who may join. They are part of the group id. */
@@ -210,9 +210,10 @@ export interface JoinOptions<Command, Query, Result> {
    */
   readonly leadAloneAtOnce?: boolean;
   /**
-   * Declares that every holder of a lease in the stored state has stopped, because only this node's earlier process could hold one. If the
-   * node is the only member, the time that it was down then counts against those leases: `timeJumped` is not called for it. Never set this
-   * option if a client can outlive the node, because a wrong clock would end that client's lease early. Default false.
+   * Declares that only this node's previous process could hold the leases in the stored state, so that all their holders have stopped. If
+   * the node is the only member, those leases then keep expiring during its downtime: the runtime does not call `timeJumped` to extend
+   * them. Never set this option if a client can outlive the node, because a wrong clock would end that client's lease early. Default
+   * false.
    */
   readonly leasesAreOrphaned?: boolean;
   /**
@@ -224,8 +225,8 @@ export interface JoinOptions<Command, Query, Result> {
   /** Sets the heartbeat interval and the election timeouts. A field that is left out has its default. */
   readonly timing?: Partial<Timing>;
   /**
-   * Chooses how strong reads are confirmed. By default they take a round of heartbeats, which `{ lease: {} }` saves under the conditions
-   * of {@link LeaseOptions}.
+   * Chooses how strong reads are confirmed. By default they wait for a round of heartbeats. `{ lease: {} }` avoids that round, and is safe
+   * under the conditions of {@link LeaseOptions}.
    */
   readonly reads?: ReadOptions;
   /** Limits the size of commands, the pending calls and the replication buffers. A field that is left out has its default. */
@@ -257,8 +258,8 @@ export interface CommandOptions extends CallOptions {
   /** With `as`, promises that this id has never been sent before, on any node. Earlier strong queries on this handle then do not see the command. */
   readonly first?: boolean;
   /**
-   * Allows a single command of up to four times `maxCommandBytes`, as far as one message can carry it. A leader whose preparer has
-   * `slowCommands` splits it over several entries.
+   * Allows a single command of up to four times `maxCommandBytes`, provided that it fits in one message of the transport. A leader whose
+   * preparer has `slowCommands` splits it over several entries.
    */
   readonly large?: boolean;
 }
@@ -492,15 +493,10 @@ export interface Group<Command, Query, Result> extends GroupHandle<Command, Quer
   /**
    * Determines the unknown outcome of a command that was sent on any node. `id` is the `details.id` of its error. The call resolves with
    * `{ applied: true, results, at }`, or with `{ applied: false }` if the command was not applied and never will be. If the command was
-   * rejected or skipped, this call rejects as the original call would have. Keep any of these answers, because the group may then drop the
-   * stored result.
+   * rejected or skipped, this call rejects as the original call would have. Remember the answer, whether it is a result or a rejection,
+   * because the group may drop its stored copy once it has answered.
    *
-   * The call rejects with `REPLY_GONE` or `SESSION_UNKNOWN` if the result is no longer stored, and with `OUT_OF_ORDER` if earlier commands
-   * have not arrived or no such command exists.
-   *
-   * A call that got no answer does not drop the result. So ask again after `UNKNOWN_OUTCOME` (a timeout), `ABORTED` or `OVERLOADED`, and
-   * ask another node after an error that ended the group. The `outcome` of these errors describes the command, and is `not-applied` only if
-   * that is certain. `BAD_OPTION` means that `id` or `options` is invalid: correct it, and ask again.
+   * If this call times out, call it again. The reference lists [its other errors](docs/reference/errors.md#errors-of-groupoutcome).
    */
   outcome(id: CommandId, options?: CallOptions): Promise<CommandOutcome<Result>>;
   /**
@@ -520,13 +516,9 @@ export interface Group<Command, Query, Result> extends GroupHandle<Command, Quer
    * or immediately if the command is already skipped. A failed node continues once it restarts or rejoins with a new state machine
    * instance.
    *
-   * If it rejects with `SKIP_REFUSED`, nothing is skipped, and `details.reason` is one of:
-   *
-   * - `not-failed`: this node's state machine has not failed at that entry.
-   * - `changing`: a membership change is in progress.
-   * - `applied`: a majority has already applied the entry.
-   * - `not-all-failed`: `details.members` may have applied it, or may still do so.
-   * - `not-leader`, `not-a-command`, `overtaken` or `blank`.
+   * If the call rejects with `SKIP_REFUSED`, nothing is skipped, and `details.reason` has
+   * [the reason](docs/reference/errors.md#refused-skips). For `not-all-failed`, `details.members` lists the members that may have applied
+   * the entry, or may still do so.
    *
    * After `TIMEOUT` or `ABORTED` the skip may still be committed. Other errors are `BAD_OPTION`, `GROUP_CLOSED`, `STOPPED` and `REMOVED`.
    */
@@ -560,10 +552,11 @@ export interface Group<Command, Query, Result> extends GroupHandle<Command, Quer
     options?: CallOptions,
   ): Promise<T>;
   /**
-   * Closes the group on this node, and fails pending calls with `GROUP_CLOSED`. The node keeps its data and, unless it is
-   * ephemeral, its membership. Under the autopilot, a durable voter first hands its vote to a caught-up durable learner, if there is one.
-   * An ephemeral voter hands it to any caught-up learner, or else leaves the group with one voter fewer. The node waits for that change
-   * while the group makes progress, for 60 times `electionMinMs` at most, and warns if it gives up as a voter.
+   * Closes the group on this node, and fails pending calls with `GROUP_CLOSED`. The node keeps its data and, unless it is ephemeral, its
+   * membership. Under the autopilot, a durable voter first hands its vote to a caught-up durable learner, if there is one. An ephemeral
+   * voter hands it to any caught-up learner, or else leaves the group with one voter fewer. The node waits for that membership change as
+   * long as the group makes progress, but for 60 times `electionMinMs` at most. It logs a warning if it gives up while it is still a
+   * voter.
    *
    * A leader transfers leadership if another voter is ready, and waits at most `electionMinMs` for the transfer. The leader of a service
    * first waits for its running actions, for up to `actionDrainTimeoutMs`.

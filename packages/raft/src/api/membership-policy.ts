@@ -8,7 +8,10 @@ export interface MemberView {
   readonly role: 'voter' | 'learner';
   /** How long the member has not responded, in milliseconds, or 0. It is counted from this leader's election at the earliest. */
   readonly silentMs: number;
-  /** How long the member has reported that it is stalled, in milliseconds, or 0. It is counted like `silentMs`, and independently of it. */
+  /**
+   * How long the member has reported that it is stalled, in milliseconds, or 0. It is counted from this leader's election at the earliest,
+   * whether or not the member is silent.
+   */
   readonly stalledMs?: number;
   /** The number of committed entries that the member lacks. */
   readonly lag: number;

@@ -19,9 +19,9 @@ export interface Platform {
   /** Without a compressor, the node neither sends nor receives compressed data. */
   readonly compressor?: Compressor;
   /**
-   * Runs `work`, and terminates it after `ms`, in which case the result is false. Without a watchdog, the time limit ends a handler of a
-   * service only when that handler reads the state.
-   * With `onPromise`, it also reports each promise that `work` creates, and makes `process.exit` throw during `work`.
+   * Runs `work`. If `work` takes longer than `ms`, the watchdog terminates it and returns false. Without a watchdog, the time limit ends a
+   * handler of a service only when that handler reads the state. With `onPromise`, the watchdog also reports each promise that `work`
+   * creates, and makes `process.exit` throw during `work`.
    */
   readonly watchdog?:
     | ((ms: number, work: () => void, onPromise?: (promise: Promise<unknown>) => void) => boolean)
@@ -55,8 +55,8 @@ export interface Timing {
   /** The maximum election timeout. It must exceed `electionMinMs`, or it is refused with `BAD_OPTION`. Default twice `electionMinMs`. */
   readonly electionMaxMs: number;
   /**
-   * A leader steps down if a disk write has been pending for this long, and a quorum of other voters has stored more. If they are
-   * slow too, or healthy but not ahead, it waits up to five times as long. Default `electionMaxMs`.
+   * A leader steps down if a disk write has been pending for this long, and a quorum of other voters has stored more. If those voters are
+   * slow too, or are healthy but have not stored more, the leader waits up to five times as long. Default `electionMaxMs`.
    */
   readonly diskStallMs: number;
   /** How long a leader holds back a new commit index, hoping to piggyback it on the next entries. Default a twentieth of `heartbeatMs`. */

@@ -10,11 +10,12 @@ export interface StoreContext extends Platform {
   /** A path in that directory, for a store that needs one file. The store may also create files that add a suffix to this name. */
   readonly file: string;
   /**
-   * The original directory. Only `doctor` and `recover` set it, for which `directory` may be a temporary copy. A store that keeps data
-   * elsewhere should then derive that location from this path, open it read-only, and expect that a node may be using it.
+   * The original directory. Only `smalti doctor` and `smalti recover` set it, because these commands may pass a temporary copy as
+   * `directory`. A store that keeps data elsewhere should then derive that location from this path, open it read-only, and expect that a
+   * node may be using it.
    *
-   * The copy keeps the plugin from changing the original. A store without any files in its directory is opened in place. So is a
-   * checkpoint store for `recover`, except in a dry run.
+   * The copy keeps the plugin from changing the original. A store without any files in its directory is opened in place. `recover` also
+   * opens a checkpoint store in place, except in a dry run.
    */
   readonly copyOf?: string;
 }

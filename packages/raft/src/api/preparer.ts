@@ -24,8 +24,9 @@ export interface CommandPreparer<Command> {
 }
 
 /**
- * A command that exceeds the limits of a round is slow. The leader runs it again in time slices, appends nothing else meanwhile, and splits
- * its effects over several entries. While a slow command waits for its turn, the commands of other client sessions overtake it.
+ * The leader prepares commands in rounds, and calls a command *slow* if it exceeds the limits of one round. The leader runs a slow command
+ * again in time slices, appends nothing else meanwhile, and splits its effects over several entries. While a slow command waits for its
+ * turn, the commands of other client sessions overtake it.
  */
 export interface SlowCommandOptions {
   /** The first machine version with slow commands. Every release that knows this version must be able to apply split commands. */
@@ -40,7 +41,7 @@ export interface PreparationLimits {
   readonly maxCommandBytes: number;
   /** The maximum duration, in milliseconds. Except for a slow command, it is a quarter of the minimum election timeout. */
   readonly maxMs: number;
-  /** Set if the group has slow commands. A command that can pause should not run for longer than this without doing so. */
+  /** Set if the group has slow commands. A command that is able to pause should pause before it has run for this many milliseconds. */
   readonly inlineMs?: number;
 }
 

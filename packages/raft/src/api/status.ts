@@ -90,7 +90,10 @@ export interface GroupStatus {
   readonly machineVersion: MachineVersionStatus;
   /** The entry at which this node's state machine failed, and whether it can be skipped; null if it works. */
   readonly machineFailure: MachineFailureStatus | null;
-  /** Names the handlers that this process has terminated at their time limit, which may have damaged other libraries in it. Absent if there are none. Only a restart clears it. */
+  /**
+   * A warning that names the handlers which this process has terminated at their time limit. A termination may have damaged the state of
+   * other libraries in the process. The field is absent if no handler was terminated, and only a restart clears it.
+   */
   readonly processWarning?: string;
   /** The commands that all nodes skip at an operator's request, oldest first. */
   readonly skipped: readonly SkippedCommand[];
@@ -184,7 +187,10 @@ export interface MemberStatus {
    * on other nodes, that it is connected. Always true for this node.
    */
   readonly heard: boolean;
-  /** True if the member is stalled, and is this node or connected to it. Releases up to 0.5.0 report no stalls. */
+  /**
+   * True if the member is stalled. A node knows this only of itself and of the members to which it is connected. Releases up to 0.5.0
+   * report no stalls.
+   */
   readonly stalled?: boolean;
   /** On the leader, including for itself: the last index known to be on the member's disk. */
   readonly match: Index | null;

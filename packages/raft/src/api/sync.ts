@@ -23,11 +23,11 @@ export interface SyncStatus {
     readonly progress: SyncProgress | null;
   } | null;
   /**
-   * The last catch-up since the group was joined, or undefined before the first. A session that failed does not count. One that was
-   * stopped because the node did not need it any more counts if it had fetched something.
+   * The last catch-up since the group was joined, or undefined before the first. A session that failed does not count. A session that was
+   * stopped as no longer needed counts only if it had fetched some data.
    *
-   * The entries that `snapshot-sync` replays after its checkpoint count as its own. If the node is still too far behind afterwards, another
-   * catch-up follows and replaces this one.
+   * The entries that `snapshot-sync` replays after its checkpoint count as part of the same catch-up. If the node is still too far behind
+   * afterwards, another catch-up follows and replaces this one.
    */
   readonly last?: {
     /** The strategy that fetched the data. With `autoSync`, it is the chosen one. */

@@ -60,8 +60,8 @@ export interface GroupTopics {
   /** Calls `done` once the connected members have acknowledged all messages, or after `timeoutMs`. */
   whenFlushed(timeoutMs: number, done: () => void): void;
   /**
-   * Calls `done` once the connected members have acknowledged the messages that were sent before this call, which may be at once. After a
-   * member has taken `timeoutMs`, later calls do not wait for it until it has caught up with those messages.
+   * Calls `done` once the connected members have acknowledged the messages that were sent before this call, which may be at once. If a
+   * member does not acknowledge them within `timeoutMs`, later calls ignore that member until it has caught up with those messages.
    */
   whenReceived?(timeoutMs: number, done: () => void): void;
 }

@@ -11,9 +11,9 @@ export type Reached = number | { readonly first: number; readonly last: number }
  * Promises for conditions, and streams of changes. A promise rejects with `GROUP_CLOSED` or `STOPPED` when the group ends on this node,
  * with `ABORTED` when its signal is aborted, and with `TIMEOUT` if `timeoutMs` is given and passes.
  *
- * A stream covers the time since the call, and buffers only the newest value, so a slow consumer skips values. It ends with its signal, or when this
- * node closes or leaves the group. It throws `STOPPED` or `REMOVED` if the group ends otherwise, and a stream of `applied` also throws
- * `MACHINE_FAILED`. `timeoutMs` applies to each `next`, which then rejects with `TIMEOUT`.
+ * A stream covers the time since the call, and buffers only the newest value, so a slow consumer skips values. It ends when its signal is
+ * aborted, or when this node closes or leaves the group. It throws `STOPPED` or `REMOVED` if the group ends otherwise, and a stream of
+ * `applied` also throws `MACHINE_FAILED`. `timeoutMs` applies to each `next`, which then rejects with `TIMEOUT`.
  *
  * Invalid options cause `BAD_OPTION`: promises reject with it, and stream methods throw it.
  */

@@ -24,8 +24,10 @@ export interface AutopilotOptions {
  * - Learners that keep up are promoted, as long as the number of voters stays odd and every voter responds. A sole ephemeral voter also
  *   gets a second voter.
  * - A silent voter swaps roles with a learner: after `promoteAfterMs` if it is ephemeral or stopped cleanly, else after `replaceAfterMs`.
- * - Durable members outrank ephemeral ones: they are promoted first, keep their votes during a restart, and take votes back.
- * - Silent voters are demoted above the target number of voters. Below it, only an ephemeral voter that stopped cleanly is demoted.
+ * - Durable members outrank ephemeral ones: they are promoted first, and keep their votes during a restart. A durable learner takes over
+ *   the vote of an ephemeral voter.
+ * - Silent voters are demoted while the group has more voters than its target. An ephemeral voter that stopped cleanly is demoted even if
+ *   the group then has fewer voters than its target.
  * - A node that lost its disk replaces its old incarnation once it has caught up.
  * - Silent observers and ephemeral learners are removed.
  * - A stalled member is never promoted or removed. A stalled voter counts as lost after `replaceAfterMs`.

@@ -23,8 +23,8 @@ export interface ArchivedEntries {
 }
 
 /**
- * Copies archived entries into the log of a new cluster, where they are committed. A later skip of a copied command is appended too,
- * because the new cluster's state machine would fail at that command.
+ * Copies archived entries into the log of a new cluster, where they are committed. If an operator later skipped one of the copied
+ * commands, that skip entry is appended too. Otherwise the new cluster's state machine would fail at that command.
  *
  * @param log a log that was reset to the result of {@link continueFromCheckpoint} for the checkpoint. After an error, it must be discarded.
  * @throws SmaltiError `STORAGE_CORRUPT` if an entry is damaged, `STORAGE_VERSION` if this release does not know an entry's kind, or the

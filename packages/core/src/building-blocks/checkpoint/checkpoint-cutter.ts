@@ -29,7 +29,10 @@ const NODE_COST = 64;
  * includes none of the state's data.
  */
 export interface CheckpointBase {
-  /** The checkpoint format and the state machine version. Chunks are reused only if both stay the same, apart from a conversion's step. */
+  /**
+   * The checkpoint format and the state machine version. Chunks are reused only if both stay the same. A step of the conversion to format
+   * 2 does not count as a change of the format.
+   */
   readonly encoding: string;
   /** The checkpoint format, from which a later cutter learns which keys it must convert. */
   readonly format?: CheckpointFormat;
@@ -75,8 +78,8 @@ export interface CheckpointCutterOptions {
    */
   readonly base?: CheckpointBase | null;
   /**
-   * By default, a source whose spans come from a `CheckpointView` has that view as its base, if the formats allow it. Set this to true
-   * to read those items too.
+   * If true, the cutter also reads the items whose spans come from a `CheckpointView`. By default, it reuses the view's chunks for those
+   * items, if the formats allow that.
    */
   readonly ignoresViews?: boolean;
 }

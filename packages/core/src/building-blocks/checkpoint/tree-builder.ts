@@ -129,9 +129,9 @@ export class TreeBuilder {
   }
 
   /**
-   * Adds a subtree of an earlier tree, as if its items had been added, but emits none of its chunks. Both formats must chunk them alike. The
-   * subtree's items must be the next items to add, and the `lookahead` items after the subtree must be unchanged too. Returns false, and adds
-   * nothing, unless a node of the subtree's level starts here.
+   * Adds a subtree of an earlier tree, as if its items had been added, but emits none of its chunks. The formats of both trees must split
+   * those items into the same chunks. The subtree's items must be the next items to add, and the `lookahead` items after the subtree must
+   * be unchanged too. Returns false, and adds nothing, unless a node of the subtree's level starts here.
    */
   graft(subtree: Subtree): boolean {
     for (let level = 0; level <= subtree.level; level++)

@@ -11,8 +11,8 @@ import { decodeSplitItem, mustSplit } from './split-item.ts';
 import type { Tree } from './tree-builder.ts';
 
 /**
- * One step of a walk: a request for the bytes of some chunks, or items in canonical order. If the step has `cursor`, that reads the same
- * items in place, and `items` creates them only on demand.
+ * One step of a walk: a request for the bytes of some chunks, or items in canonical order. If the step has a `cursor`, the cursor reads
+ * the same items without copying them, and `items` creates them only on demand.
  */
 export type WalkStep =
   | { readonly get: readonly ChunkName[] }

@@ -29,7 +29,7 @@ export function* yieldToForeground(clock: Clock, scheduler: Scheduler, workedMs:
   else yield (resume) => clock.setTimer(waitMs, () => resume(null, undefined));
 }
 
-/** The limits of one time slice. The scheduler's pacer may grant them several times in a row. */
+/** The limits of one time slice. The scheduler's pacer may extend a slice to a multiple of these limits. */
 export interface TimeSliceLimits {
   /** The maximum duration in milliseconds. This limit works for any kind of work, and on a slow machine too. */
   readonly ms: number;

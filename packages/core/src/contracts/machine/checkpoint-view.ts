@@ -24,7 +24,10 @@ export interface ItemChange {
  * machine catches the error, and repairs the state.
  */
 export interface CheckpointView {
-  /** The checkpoint's root hash, or null for an empty initial state. An initial state with items has a root that no checkpoint has. */
+  /**
+   * The checkpoint's root hash, or null for an empty initial state. If the view shows an initial state that has items, its root differs
+   * from the root of every checkpoint.
+   */
   readonly root: ChunkName | null;
   /** The number of items. */
   readonly length: number;

@@ -28,13 +28,10 @@ export interface ApplyContext {
 /**
  * A replicated state machine. One instance serves one group on one node. The group's runtime owns it and makes all calls, one at a time.
  *
- * Every method but `close` must be synchronous, and so must those of the codecs and the snapshots. A promise, or a result of the wrong
- * shape, gives an error that names the method. `apply` and `query` must also be deterministic. They may use only the state, their argument and the context: no clock,
- * randomness, environment or unspecified iteration order.
- *
- * If a codec or a method of this interface, other than `close`, is declared `async`, the start fails with `PLUGIN_MISMATCH`. A later
- * mistake in `query`, `versionFor`, `grows` or a caller's codec fails that call. {@link Snapshot} lists the effects for snapshots. Any
- * other mistake stops the node from applying entries, with `MACHINE_FAILED`.
+ * Every method but `close` must be synchronous, and so must those of the codecs and the snapshots. A method that returns a promise, or a
+ * result of the wrong shape, causes [an error that names the method](docs/reference/plugins.md#mistakes-in-a-state-machine). `apply` and
+ * `query` must also be deterministic. They may use only the state, their argument and the context: no clock, randomness, environment or
+ * unspecified iteration order.
  *
  * To change the meaning of commands or the encoding of snapshot items in a rolling upgrade:
  * 1. Raise `version` from `n` to `n + 1`. While `context.version` is at most `n`, the new code must produce exactly the same
@@ -80,15 +77,15 @@ export interface StateMachine<Command, Query, Result> {
    * The newest version of command semantics and item encoding that this code supports: an integer of at least 1. Default: 1.
    *
    * Send a new kind of command only when `status().machineVersion.inForce` shows that its version is active, because old code stops its
-   * node on a command that it cannot decode. A node can be rolled back until the activation. Afterwards, a node with old code applies
-   * nothing until it is upgraded.
+   * node on a command that it cannot decode. A node can return to the old code until the new version is activated. After the activation, a
+   * node with old code applies nothing until it is upgraded.
    */
   readonly version?: number;
   /**
    * The oldest supported version. The code must support every version from this one to `version`. Default: 1.
    *
-   * A running group stops needing a version once every node has a checkpoint that was taken after a newer one was activated. Older backups
-   * still need it.
+   * A running group stops needing a version once every node has a checkpoint that was taken after a newer version was activated. Older
+   * backups still need the old version.
    */
   readonly oldestVersion?: number;
   /** Encodes commands for the log. Encoding runs on the caller's node, before anything is sent. */
@@ -133,14 +130,14 @@ export interface StateMachine<Command, Query, Result> {
    * the codecs, `apply`, `applyBatch`, `tick`, `timeJumped` and `setCalendarLead`. Batches differ between replicas, so results and the state
    * must not depend on them. An error stops applying on this node.
    *
-   * A batch can hold the commands of any callers, and a replay has batches too. A read that the machine starts in `apply` runs after the
-   * command.
+   * One batch can hold the commands of several callers. The runtime also uses batches when it replays the log. A read that the machine
+   * starts in `apply` runs after the command.
    */
   beginBatch?(): void;
 
   /**
-   * Ends a batch: before a query, a snapshot or an install, before the runtime yields to the event loop, and after an error in the batch.
-   * An error stops applying on this node.
+   * Ends the batch that `beginBatch` began. The runtime calls it before a query, a snapshot or an install, before the runtime yields to
+   * the event loop, and after an error in the batch. An error stops applying on this node.
    */
   endBatch?(): void;
 
@@ -181,9 +178,12 @@ export interface StateMachine<Command, Query, Result> {
   timeJumped?(ms: number, context: ApplyContext): void;
 
   /**
-   * Returns the lead that `setCalendarLead` stored last, initially 0; or null if the state machine has no calendar at `version`, the active
-   * version. Implement both methods if the state machine handles dates. Group time never goes back, so it stays ahead after clocks are
-   * corrected. `context.time` minus the lead is calendar time, which follows the clocks of a majority of the voters in both directions.
+   * Returns the *lead*, which is how far group time is ahead of calendar time. The result must be the value that `setCalendarLead` stored
+   * last, or 0 before its first call. Return null if the state machine does not use calendar time at `version`, the active version.
+   *
+   * Implement this method and `setCalendarLead` if the state machine handles dates. Group time never goes back, so it stays ahead after
+   * clocks are corrected. `context.time` minus the lead is calendar time, which follows the clocks of a majority of the voters in both
+   * directions.
    *
    * The runtime calls this method often, between commands. It must be cheap, and must not throw.
    */
@@ -196,8 +196,8 @@ export interface StateMachine<Command, Query, Result> {
   setCalendarLead?(ms: number, context: ApplyContext): void;
 
   /**
-   * Frees the state machine's resources when its group closes. The runtime calls it once, after it has released all snapshots, and waits
-   * for a promise. Only the codecs may still be called afterwards. If `join` fails, its caller closes the state machine.
+   * Frees the state machine's resources when its group closes. The runtime calls it once, after it has released all snapshots, and awaits
+   * the result. Only the codecs may still be called afterwards. If `join` fails, the caller of `join` must close the state machine.
    */
   close?(): unknown;
 }
@@ -206,11 +206,8 @@ export interface StateMachine<Command, Query, Result> {
  * A point-in-time view of a state machine's state. Items are sorted by key as unsigned bytes and encoded canonically: replicas at the
  * same index must produce byte-identical items.
  *
- * If a method returns a promise or a result of the wrong shape, the error names that method:
- *
- * - For `createSnapshot`, `length`, `items` and `spans`, that checkpoint fails on this node.
- * - For `emptySnapshot`, `append`, `appendFrom` and `finishAppending`, the start or the catch-up fails.
- * - For `release`, the node logs the error.
+ * All methods must be synchronous. The reference lists
+ * [the effects of a wrong result](docs/reference/plugins.md#mistakes-in-a-state-machine).
  */
 export interface Snapshot {
   /** The number of items. */
@@ -239,23 +236,25 @@ export interface Snapshot {
   spans?(): Iterable<SnapshotSpan>;
   /**
    * With paging, the runtime calls this at most once, when the snapshot's items are on disk. `view` has the same items, and the state
-   * machine must release it. The machine can now drop the changes up to this snapshot from memory, but must keep later ones. A snapshot
-   * may be released without this call, which never comes after an install or after that of a later snapshot. An error stops applying on
-   * this node.
+   * machine must release it. The machine can now drop the changes up to this snapshot from memory, but must keep later ones.
+   *
+   * The runtime may release a snapshot without calling `stored`. It never calls `stored` once it has installed another state, or has
+   * called `stored` on a later snapshot. An error in `stored` stops applying on this node.
    *
    * If `openSnapshot` has returned null, the runtime calls this on the result of `emptySnapshot`, right after `installSnapshot`.
    *
-   * @param isPrivate true if the checkpoint was written only to free memory. It does not survive a restart, so a machine with its own
-   *   database should keep the root that it recorded earlier.
+   * @param isPrivate true if the checkpoint was written only to free memory. Such a checkpoint does not survive a restart, so a machine
+   * with its own database should keep the root that it recorded earlier.
    */
   stored?(view: CheckpointView, isPrivate?: boolean): void;
   /**
-   * True if the state has no copy besides a view and the changes since, as with a `PagedStore` alone. The periodic checkpoint that reads
-   * the whole state is then replaced by a check of the stored chunks. An incremental checkpoint reads the items of the view's spans from
-   * the view, without a call of `items`.
+   * True if the state consists only of a checkpoint view and the later changes in memory, as it does if a `PagedStore` holds all of it.
+   * The periodic checkpoint that reads the whole state is then replaced by a check of the stored chunks. An incremental checkpoint reads
+   * the items of the view's spans from the view, without a call of `items`.
    *
-   * A machine with its own database keeps that full pass, which does not stop writes. The pass holds one more snapshot, with its
-   * overlay, so SQLite's write-ahead log grows meanwhile.
+   * For a machine with its own database, the periodic checkpoint still reads the whole state, while writes continue. That checkpoint keeps
+   * one more snapshot open, together with the snapshot's changes in memory. If the database is SQLite, its write-ahead log grows
+   * meanwhile.
    */
   readonly isPaged?: boolean;
 }
@@ -286,8 +285,8 @@ export interface SnapshotStateMachine<Command, Query, Result> extends StateMachi
    * **Later commands must not change the snapshot.** The runtime cannot detect such a change: the checkpoint would include those commands,
    * and a restart would apply them twice.
    *
-   * With paging and without `needsPaging`, the runtime also takes a snapshot of the initial state. If that needs more than 16 MiB, the
-   * runtime reads it on demand until the group closes, so an install must not change it either.
+   * With paging and without `needsPaging`, the runtime also takes a snapshot of the initial state. If that snapshot needs more than 16
+   * MiB, the runtime reads it on demand until the group closes. `installSnapshot` must therefore leave it unchanged too.
    */
   createSnapshot(version: number): Snapshot;
   /**
@@ -297,8 +296,8 @@ export interface SnapshotStateMachine<Command, Query, Result> extends StateMachi
   emptySnapshot(version: number): Snapshot;
   /**
    * Replaces the whole state with the snapshot's, atomically. The runtime calls it between commands, with a snapshot that is verified and
-   * on disk, and releases the snapshot afterwards. An error stops applying on this node, as in `apply`. So does a state whose next snapshot
-   * has another number of items than the installed one.
+   * on disk, and releases the snapshot afterwards. An error stops applying on this node, as in `apply`. Applying also stops if a new
+   * snapshot of the installed state has more or fewer items than the snapshot that was installed.
    */
   installSnapshot(snapshot: Snapshot): void;
   /**
@@ -306,20 +305,23 @@ export interface SnapshotStateMachine<Command, Query, Result> extends StateMachi
    * reads its items from `view`, and must not change the state. The state machine must release the view when nothing reads it any more.
    * No command is applied between this call and `installSnapshot`.
    *
-   * Return null to have the items appended to `emptySnapshot` after all. The view then stays with the runtime.
+   * If the method returns null, the runtime loads the items with `emptySnapshot` and `append`. The runtime then still owns the view, so do
+   * not release it.
    */
   openSnapshot?(view: CheckpointView, version: number): Snapshot | null;
   /**
-   * With paging, the memory of the changes that no view holds yet, in bytes. The runtime reads it before each entry, and writes a
-   * checkpoint when it exceeds the limit. It is also read during a command, to protect the heap, so it must be cheap.
+   * With paging, this is the memory in bytes that the overlay uses. The overlay holds the changes that are not yet in a stored checkpoint.
+   * The runtime reads this value before each entry, and writes a checkpoint when the value exceeds the limit. The value is also read
+   * during a command, to protect the heap, so it must be cheap.
    */
   readonly overlayBytes?: number;
   /**
    * True if the state outlasts the process, so that a replay without paging would apply commands twice. A node without paging refuses to
-   * start. If the items of such a machine's snapshot throw, or are invalid, its state is rebuilt from a checkpoint. Its initial state
-   * is the empty view, because the runtime cannot tell initial items from those that an earlier process has left.
+   * start with such a machine. If the machine's snapshot throws when its items are read, or returns invalid items, the runtime rebuilds
+   * the state from a checkpoint.
    *
-   * So write the first items of such a machine with a command. Any other machine keeps the items that it was created with.
+   * The initial state of such a machine is empty, because the runtime cannot tell initial items from items that an earlier process has
+   * left. Write any initial items with a command. A machine without `needsPaging` keeps the items that it was created with.
    */
   readonly needsPaging?: boolean;
 }

@@ -5,12 +5,11 @@ import type { GroupId, Incarnation, MemberKey, PeerId } from '../../vocabulary/i
 import type { PluginDescriptor } from '../descriptor.ts';
 
 /**
- * Called exactly once, and never synchronously. `error` is null on success.
+ * The type of `done`, the callback by which a store's method reports its result. The method must call it exactly once, and never
+ * synchronously. The first argument is the error, or null on success.
  *
- * A store's method that takes `done` must call it, with `null` or an error first, and must not throw or reject. It may be `async`. The
- * node then stops if the promise resolves and `done` does not follow in 8 seconds. The limit is 5 minutes for `put`, and for every method of a
- * store that seems to queue its work. Once a method has called `done` after its promise, it has no time limit. If a checkpoint store has not called `done`
- * after 10 seconds, the node logs a warning that names the method.
+ * The method may be `async`, but must not throw or reject. The reference describes what happens
+ * [if `done` is not called](docs/reference/plugins.md#a-store-that-does-not-call-done).
  */
 export type StoreCallback<T = void> = (error: SmaltiError | null, value: T) => void;
 
@@ -155,8 +154,8 @@ export interface NodeRecord {
    */
   readonly bytes: Uint8Array;
   /**
-   * Replaces the record atomically. It is durable when `done` reports success. After an earlier crash, either the old or the new bytes are
-   * intact. The node calls it again only after `done`, and never modifies the bytes it has passed.
+   * Replaces the record atomically. It is durable when `done` reports success. If the node crashes before that, either the old or the new
+   * bytes are intact. The node calls it again only after `done`, and never modifies the bytes it has passed.
    *
    * After `STORAGE_FULL` the old bytes remain and the call can be retried. `STORAGE_FAILED` is fatal, as for a log.
    */

@@ -60,9 +60,10 @@ export interface SnapshotStore {
    */
   has(name: ChunkName): boolean;
   /**
-   * Returns true only if the chunk and all chunks below it are known to be stored. False means unknown, and is the answer above a chunk
-   * that was lost. The method does no I/O, and protects nothing from garbage collection. A lagging node skips such subtrees. Without this
-   * method, it reads every inner node of the checkpoint that it fetches.
+   * Returns true only if the chunk and all chunks below it are known to be stored. False means that the store does not know. The result
+   * must be false for every ancestor of a lost chunk. The method does no I/O, and protects nothing from garbage collection. A lagging node
+   * skips the subtrees for which the result is true. Without this method, the node reads every inner node of the checkpoint that it
+   * fetches.
    */
   hasTree?(name: ChunkName): boolean;
   /**
@@ -84,10 +85,10 @@ export interface SnapshotStore {
     done: StoreCallback<readonly (Uint8Array | null)[]>,
   ): void;
   /**
-   * Reads a chunk synchronously, and verifies it against its name. Returns null if the chunk is missing or corrupt. As after `get`,
-   * a corrupt chunk then counts as missing, and can be put again. The method never throws: a store that has failed or is closed returns
-   * null. Otherwise, null while `has` stays true means a temporary failure, such as an I/O error. A store that cannot read
-   * synchronously omits the method.
+   * Reads a chunk synchronously, and verifies it against its name. Returns null if the chunk is missing or corrupt. As after `get`, a
+   * corrupt chunk then counts as missing, and can be put again. The method never throws: a store that has failed or is closed returns
+   * null. If a working store returns null although `has` still returns true, the failure is temporary, such as an I/O error. A store that
+   * cannot read synchronously omits the method.
    *
    * It may be called at any time, and must find a chunk that garbage collection is moving. The store never changes the returned bytes
    * afterwards, so the caller may keep them. The caller must not change them either.
@@ -114,8 +115,9 @@ export interface SnapshotStore {
    * Called once when a checkpoint is complete, and again when a majority has agreed on its root hash. The second call replaces the manifest
    * at the same index.
    *
-   * A store should call `onProgress` after each disk call or part of a long check that this call waits for, and never after `done`. A node
-   * with a slow disk is otherwise reported as stalled. The argument is passed only to a method that declares it, without a default value.
+   * While the commit is pending, a store should call `onProgress` after each disk call, and after each part of a long check. Otherwise a
+   * node with a slow disk is reported as stalled. Never call `onProgress` after `done`. The runtime passes `onProgress` only if the method
+   * declares that parameter without a default value.
    */
   commit(manifest: Manifest, done: StoreCallback, onProgress?: () => void): void;
   /**
@@ -132,8 +134,9 @@ export interface SnapshotStore {
   /** Asks a store that postpones garbage collection to start it soon. Called repeatedly while any store of the node finds its disk full. */
   collectNow?(): void;
   /**
-   * Passes the number of bytes by which the store can still grow to `done`. Called every few seconds until the group has checkpoint
-   * format 2, whose conversion waits for enough space. Without this method, or after an error, which is not fatal, it does not wait.
+   * Passes the number of bytes by which the store can still grow to `done`. The conversion to checkpoint format 2 waits for enough space,
+   * so the runtime calls this method every few seconds until the group has that format. If the store lacks the method or reports an error,
+   * the conversion does not wait. Such an error is not fatal.
    */
   measureFreeSpace?(done: StoreCallback<number>): void;
   /**
@@ -144,8 +147,8 @@ export interface SnapshotStore {
   onFault?(listener: (error: SmaltiError) => void): void;
   /**
    * Registers a listener that is called whenever a read has found a corrupt chunk, which now counts as missing. An I/O error is not
-   * reported. The listener replaces any earlier one, and may be called during the read. Without this method, damage that a backup or a
-   * peer finds stays until the next checkpoint.
+   * reported. The listener replaces any earlier one, and may be called during the read. Without this method, a corrupt chunk that is found
+   * while reading for a backup or a peer is not repaired before the next checkpoint.
    */
   onDamage?(listener: () => void): void;
   /** Completes pending work and releases the directory. Called once, as the last call. */

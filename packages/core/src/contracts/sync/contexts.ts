@@ -44,10 +44,8 @@ export interface SyncContext<Machine extends AnyStateMachine, Message> {
    * The state machine, for queries and snapshots. It is a read-only proxy: the contract's
    * [mutating methods](docs/reference/state-sync.md#the-read-only-machine), such as `apply` and `installSnapshot`, throw `SYNC_REFUSED`.
    *
-   * With paging, this and its snapshots are proxies. A snapshot that is itself an argument of one of their methods arrives as the original.
-   * Their methods and properties throw a retryable `OFFLINE` from a failed read until the repair. With `needsPaging` they also do so
-   * before the first install, and so in `createProvider`. The descriptor, signature, versions, codecs, `freshResults`, `needsPaging` and a
-   * snapshot's `release` are always available.
+   * With paging, the machine can be [temporarily unavailable](docs/reference/state-sync.md#a-paged-machine), and then throws a retryable
+   * `OFFLINE`.
    */
   readonly machine: Readonly<Machine>;
   /** A read-only view of this node's log. */
@@ -127,12 +125,12 @@ export interface SyncProviderContext<Machine extends AnyStateMachine, Message>
    */
   feedCommand(entry: { readonly command: unknown } | { readonly bytes: Uint8Array }): boolean;
   /**
-   * Requests a checkpoint of at least the state that this node has applied, in any role. The promise resolves once a majority has agreed
-   * on the checkpoint and `snapshots` holds it. The leader announces it to sessions as their `anchor`. Concurrent requests share one
-   * checkpoint, and an unchanged state needs no new one.
+   * Requests a checkpoint that includes everything this node has applied. This node need not be the leader. The promise resolves once a
+   * majority has agreed on the checkpoint and `snapshots` holds it. The leader announces the checkpoint to sync sessions, which find it in
+   * `context.anchor`. Concurrent requests share one checkpoint, and an unchanged state needs no new one.
    *
-   * Call this method within `start`. Without a quorum, it waits until `signal` aborts or the group closes. It rejects as a group's
-   * `checkpoints.take` does, or with `SYNC_REFUSED` if this node keeps no checkpoints or 64 requests are pending.
+   * Call this method in a task that you pass to `context.start`. Without a quorum, it waits until `signal` aborts or the group closes. It
+   * rejects as a group's `checkpoints.take` does, or with `SYNC_REFUSED` if this node keeps no checkpoints or 64 requests are pending.
    */
   requestCheckpoint?(signal?: AbortSignal): Promise<Anchor>;
 }
@@ -176,13 +174,14 @@ export interface SyncSessionContext<Machine extends AnyStateMachine, Message>
    */
   readonly mustInstall: boolean;
   /**
-   * Returns the last known leader, which may have failed since. A node that has stepped down to repair its state gets its own id until
-   * it learns of a successor, so choose peers from `bonds`.
+   * Returns the last known leader, which may have failed since. If this node has stepped down as leader to repair its state, the result is
+   * its own id until it learns of a successor. Therefore choose the peers to fetch from among `bonds`.
    */
   leader(): PeerId;
   /**
-   * Returns when bytes last arrived of a message from `peer` that is slow to arrive, or minus infinity. The message is a response, or holds
-   * up the responses behind it, so count a request's timeout from this time. The runtime does not call `poll` when the time changes.
+   * Returns the time at which this node last received a part of a slowly arriving message from `peer`, or minus infinity if there is no
+   * such time. Count the timeout of a request to that peer from this time, because the slow message either is the response or delays it.
+   * The runtime does not call `poll` when the time changes.
    */
   arrivingAt?(peer: PeerId): number;
   /** The committed cursor that the session must at least reach. It never moves back. */
@@ -202,8 +201,9 @@ export interface SyncSessionContext<Machine extends AnyStateMachine, Message>
    * `append` accepts the returned entries even after a leader change. The bytes still belong to the caller: `append` copies them, and
    * rejects them if they have changed.
    *
-   * @throws SmaltiError `SYNC_REFUSED` with the reason. None of the frames can be trusted then. If `details.untold` is set, the peer is not
-   *   at fault: no leader has yet announced the terms from `details.index` on, and none will if `mustInstall` is true.
+   * @throws SmaltiError `SYNC_REFUSED` with the reason. None of the frames can be trusted then. If `details.untold` is set, the peer is
+   * not at fault: no leader has yet announced the terms of the entries from `details.index` on. If `mustInstall` is true, no leader will
+   * announce them.
    */
   verify(frames: Uint8Array): readonly Entry[];
   /**
@@ -236,9 +236,8 @@ export interface SyncSessionContext<Machine extends AnyStateMachine, Message>
    */
   setCommitted(at: Cursor): void;
   /**
-   * Reports progress. The no-progress deadline is extended when `bytesDone` grows, while a slow message arrives, or when missing entries
-   * or chunks become durable. If nothing becomes durable, the deadline is extended by at most twenty times the no-progress timeout. A
-   * checkpoint install has the same time limit.
+   * Reports progress. A growing `bytesDone` extends the session's
+   * [deadline for progress](docs/reference/state-sync.md#failures-of-a-session).
    */
   report(progress: SyncProgress): void;
 }

@@ -16,8 +16,9 @@ export type ProviderPoll = 'pending' | 'again';
  * All methods are synchronous. The runtime calls them one at a time, and never from inside a call that the provider makes on its context.
  * They must not block: run longer work through `context.start`.
  *
- * A provider has no durable state, and is created again after a restart. If a method throws, the runtime logs the error with the strategy's
- * name and treats the call as not made. The same holds for a promise, or a result of the wrong shape. Consensus is unaffected.
+ * A provider has no durable state, and is created again after a restart. If a method throws, the runtime logs the error with the
+ * strategy's name and treats the call as not made. The runtime does the same if a method returns a promise, or a result of the wrong
+ * shape. Consensus is unaffected.
  */
 export interface SyncProvider<Machine extends AnyStateMachine, Message> {
   /**
@@ -38,13 +39,13 @@ export interface SyncProvider<Machine extends AnyStateMachine, Message> {
   /**
    * Returns the highest index up to which this strategy no longer needs the log, or null to abstain. It must not exceed the commit index.
    * The runtime calls it before each compaction, and never compacts further than any strategy allows. A provider without this method
-   * abstains. If all abstain, nothing is compacted. A result of 0 forbids compaction, and so does a throw.
+   * abstains. If all abstain, nothing is compacted. Nothing is compacted either if this method returns 0 or throws.
    */
   safeToPrunePrefix?(context: SyncProviderContext<Machine, Message>): Index | null;
 
   /**
    * Called after the commit index has advanced, with the newest committed cursor. The state machine may be far behind `at`: a snapshot
-   * that is taken now belongs to `context.applied`.
+   * that is taken now has the state at `context.applied`.
    */
   committed?(at: Cursor, context: SyncProviderContext<Machine, Message>): void;
 

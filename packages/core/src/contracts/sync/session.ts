@@ -35,14 +35,8 @@ export interface SyncCloseContext<Message> {
  * missing entries itself, the disk is full, or this node is elected. It survives a leader change, because committed entries stay committed.
  * When it ends, its context is revoked and the signals of its tasks are aborted.
  *
- * If a method throws, or returns a promise or a result of the wrong shape, the session fails with an error that names the strategy.
- *
- * A session also fails if it returns `done` too early, or makes no progress for 30 seconds. Reading further local chunks is progress
- * too. If the leader does not serve the session's strategy but serves another, the limit is two election timeouts, and doubles each time
- * that it ends a session.
- *
- * The next strategy continues from the entries already appended. If all strategies fail, the first is retried within 30 seconds, or
- * within 5 if the disk was full.
+ * A session fails if one of its methods throws, or if it makes no progress for 30 seconds. The next strategy then continues from the
+ * entries already appended. The reference lists [all failures and their time limits](docs/reference/state-sync.md#failures-of-a-session).
  */
 export interface SyncSession<Machine extends AnyStateMachine, Message> {
   /**

@@ -13,8 +13,8 @@ export interface Link {
    * Queues a frame made of `head` and `body`, which the caller does not modify afterwards. It must not reject a frame, throw, or emit an
    * event synchronously: the switchboard enforces the limits through `queued`. Does nothing after the link has ended.
    *
-   * If it throws for a message, the node stops with `PLUGIN_MISMATCH`. In a handshake or keepalive, the node logs that code and ends the
-   * link.
+   * If this method throws while it sends a group's message, the node stops with `PLUGIN_MISMATCH`. If it throws during a handshake or a
+   * keepalive, the node only logs `PLUGIN_MISMATCH` and ends the link.
    *
    * If the method was passed to `declareBorrower`, a `body` in the bulk lane may be a pooled array.
    *

@@ -124,8 +124,9 @@ export interface BondEvents {
   /** A whole message has arrived. The receiver owns the bytes. */
   message(bond: Bond, lane: Lane, bytes: Uint8Array): void;
   /**
-   * More bytes have arrived of a message that has held up the lane for 50 ms or longer. The message may belong to another bond of the same
-   * link. A transport that supports this event repeats it about every 50 ms, for as long as bytes of that message arrive.
+   * Another part of a slow message has arrived. A message is slow once it has occupied the lane for 50 ms. The message may belong to
+   * another bond of the same link. A transport that supports this event repeats it about every 50 ms, for as long as bytes of that message
+   * arrive.
    */
   arriving?(bond: Bond, lane: Lane): void;
   /** A lane that rejected a message has capacity again. */

@@ -16,8 +16,8 @@ export const SERVICE = Symbol.for('smalti.machine.service');
 export const ANY_SERVICE = 'a service from defineService';
 
 /**
- * Runs `work`, and terminates it after `ms`, in which case the result is false. A termination runs no `catch` and no `finally` block.
- * With `onPromise`, it also reports each promise that `work` creates, and makes `process.exit` throw during `work`.
+ * Runs `work`. If `work` takes longer than `ms`, the watchdog terminates it and returns false. A termination runs no `catch` and no
+ * `finally` block. With `onPromise`, it also reports each promise that `work` creates, and makes `process.exit` throw during `work`.
  */
 export interface Watchdog {
   (ms: number, work: () => void, onPromise?: (promise: Promise<unknown>) => void): boolean;

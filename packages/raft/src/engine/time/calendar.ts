@@ -68,7 +68,7 @@ function slowestClockOffset({ clocks }: Core, own: number): number {
 /** A change of the lead of group time over calendar time, in milliseconds. */
 export interface CalendarLeadChange {
   readonly leadMs: number;
-  /** The lead that is replaced. It dates the earlier entries, even if the tick that set it is compacted. */
+  /** The lead before this change. It gives the calendar time of the earlier entries, even if the tick that set that lead is compacted. */
   readonly previousMs: number;
 }
 

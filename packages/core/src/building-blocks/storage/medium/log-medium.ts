@@ -88,7 +88,10 @@ export interface LogMedium {
  * @throws InvariantError if the entries are not consecutive, which means that some are lost.
  */
 export function outlineOf(head: LogHead, entries: Iterable<Entry>): LogOutline;
-/** Builds the outline from entries that are read asynchronously, as from a database cursor. It rejects where the other form throws. */
+/**
+ * Builds the outline from entries that are read asynchronously, as from a database cursor. It rejects with `InvariantError` if the entries
+ * are not consecutive.
+ */
 export function outlineOf(head: LogHead, entries: AsyncIterable<Entry>): Promise<LogOutline>;
 export function outlineOf(
   { group, base, configuration, hardState }: LogHead,

@@ -23,8 +23,8 @@ export interface StreamLinksOptions<Stream extends ByteStream = ByteStream>
   /** Overrides the limits. A field that is left out has its default. */
   readonly limits?: Partial<BondLimits>;
   /**
-   * The bulk bytes that may be in flight on one stream: at least 16 KiB, and 256 KiB by default. A heartbeat waits behind no more bulk data
-   * than this, and a transfer moves this much in each round trip.
+   * The bulk bytes that may be in flight on one stream: at least 16 KiB, and 256 KiB by default. At most this much bulk data can be ahead
+   * of a heartbeat. A transfer moves at most this much in each round trip.
    */
   readonly bulkWindowBytes?: number;
 }
