@@ -27,7 +27,10 @@ export class BackupFile implements ByteSource {
     this.#shownLocation = place;
   }
 
-  /** Opens a regular file for reading. @throws SmaltiError `STORAGE_ACCESS`. */
+  /**
+   * Opens a regular file for reading.
+   * @throws SmaltiError `STORAGE_ACCESS`.
+   */
   static async open(file: string): Promise<BackupFile> {
     try {
       const found = await stat(file);
@@ -38,7 +41,10 @@ export class BackupFile implements ByteSource {
     throw new SmaltiError('STORAGE_ACCESS', `${file}: is not a file; give the path of a backup`);
   }
 
-  /** Opens a file, a pipe, or standard input for `-`. @throws UsageError; SmaltiError `STORAGE_ACCESS`, `STORAGE_FULL`. */
+  /**
+   * Opens a file, a pipe, or standard input for `-`.
+   * @throws UsageError; SmaltiError `STORAGE_ACCESS`, `STORAGE_FULL`.
+   */
   static async openInput(file: string, stdin?: Stdin): Promise<BackupFile> {
     if (file === '-') {
       const input = stdin ?? process.stdin;
@@ -50,7 +56,10 @@ export class BackupFile implements ByteSource {
     return await (isPipe ? BackupFile.#copyToTemporary(file, createReadStream(file)) : BackupFile.open(file));
   }
 
-  /** Creates an empty file that only its owner can read. @throws SmaltiError `STORAGE_ACCESS`, `STORAGE_FULL`. */
+  /**
+   * Creates an empty file that only its owner can read.
+   * @throws SmaltiError `STORAGE_ACCESS`, `STORAGE_FULL`.
+   */
   static async create(path: string, name = path, place = path): Promise<BackupFile> {
     try {
       return new BackupFile(name, 0, await open(path, 'wx+', 0o600), place);

@@ -156,7 +156,10 @@ export class ArchiveSource {
     }
   }
 
-  /** Warns of archived entries that are newer than the newest state that can be restored. @throws SmaltiError `STORAGE_CORRUPT`. */
+  /**
+   * Warns of archived entries that are newer than the newest state that can be restored.
+   * @throws SmaltiError `STORAGE_CORRUPT`.
+   */
   async #checkNewestRestorable(history: ArchivedHistory, point: RestorePoint): Promise<void> {
     if (history.end.index > point.index) {
       const gap = `the archive has entries up to ${showPoint(history.end)}, but they cannot be restored, because entries after ${point.index} are missing`;

@@ -25,7 +25,10 @@ export interface Destination {
   readonly isStdout: boolean;
   /** Writes bytes that need no verification. A stream receives them at once, and a file with `deliver`. */
   write(bytes: Uint8Array): Promise<void>;
-  /** Delivers the staged backup. @throws SmaltiError `STORAGE_FULL`, `STORAGE_ACCESS`. */
+  /**
+   * Delivers the staged backup.
+   * @throws SmaltiError `STORAGE_FULL`, `STORAGE_ACCESS`.
+   */
   deliver(progress: (done: number, all: number) => void): Promise<void>;
   /** Removes what was staged. */
   close(): Promise<void>;
@@ -161,7 +164,10 @@ async function followLinks(name: string): Promise<string> {
   return target === null ? name : await followLinks(resolve(await realpath(dirname(name)), target));
 }
 
-/** Returns false if nothing exists at the path. @throws UsageError if something other than a regular file exists there. */
+/**
+ * Returns false if nothing exists at the path.
+ * @throws UsageError if something other than a regular file exists there.
+ */
 async function isRegularFile(path: string): Promise<boolean> {
   const found = await lstat(path).catch(() => null);
   if (found === null || found.isFile()) return found !== null;

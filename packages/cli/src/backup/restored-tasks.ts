@@ -31,7 +31,10 @@ export interface RestoredTasks {
   readonly hold: Uint8Array | null;
 }
 
-/** Refuses `--hold-tasks` for a machine that cannot have tasks, before anything is read. @throws UsageError. */
+/**
+ * Refuses `--hold-tasks` for a machine that cannot have tasks, before anything is read.
+ * @throws UsageError.
+ */
 export async function checkHoldFlag(settings: RestoreSettings): Promise<void> {
   if (!settings.holdTasks || (await mayBeService(settings))) return;
   const rule = 'needs a service: give --config with a machine from defineService, or omit this flag';

@@ -84,7 +84,10 @@ async function isOnlyShard(connection: RedisConnection): Promise<boolean> {
   }
 }
 
-/** Copies the keys that `state` does not cover yet. @throws Error if the copy cannot go on, or the signal aborts. */
+/**
+ * Copies the keys that `state` does not cover yet.
+ * @throws Error if the copy cannot go on, or the signal aborts.
+ */
 export async function copyDatabases(copy: CopyContext): Promise<void> {
   const { source, target, state } = copy;
   if (state.sourceRun !== source.info.runId) {

@@ -25,7 +25,10 @@ export interface CopyState {
   omissions: Omission[];
 }
 
-/** Returns the state in a file, or null if there is no file. @throws UsageError if the file belongs to something else. */
+/**
+ * Returns the state in a file, or null if there is no file.
+ * @throws UsageError if the file belongs to something else.
+ */
 export function loadState(file: string, copy: string): CopyState | null {
   let state: Partial<CopyState> | null = null;
   try {
@@ -42,7 +45,10 @@ export function loadState(file: string, copy: string): CopyState | null {
   throw new UsageError('--state-file', file, `${what}: delete it, or name another file`);
 }
 
-/** Replaces the file atomically. @throws UsageError if it cannot be written. */
+/**
+ * Replaces the file atomically.
+ * @throws UsageError if it cannot be written.
+ */
 export function saveState(file: string, state: CopyState): void {
   try {
     writeFileSync(`${file}.tmp`, JSON.stringify(state), { mode: 0o600, flush: true });

@@ -85,7 +85,10 @@ export class DumpReader {
     }
   }
 
-  /** Yields the rows in the order of the store. @throws SmaltiError `STORAGE_CORRUPT` for a duplicate key. */
+  /**
+   * Yields the rows in the order of the store.
+   * @throws SmaltiError `STORAGE_CORRUPT` for a duplicate key.
+   */
   async *sortedRows(): AsyncGenerator<StoredRow> {
     const rows = this.#sorter.sorted();
     let done = 0;

@@ -44,7 +44,10 @@ export function addTicketCommand(program: Command, run: (flags: Flags) => Promis
   command.action(run);
 }
 
-/** Returns the ticket that the flags describe. @throws UsageError. */
+/**
+ * Returns the ticket that the flags describe.
+ * @throws UsageError.
+ */
 export function issueFromFlags(flags: Flags, warn: (warning: string) => void): Promise<string> {
   const given = Object.entries(flags).filter(([name]) => Object.hasOwn(GRANTS, name));
   if (flags.subject === undefined)

@@ -15,7 +15,10 @@ export function encodeCommand(...words: readonly string[]): string {
   return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
 }
 
-/** Opens a socket. @throws Error whose message starts with `UNREACHABLE`. */
+/**
+ * Opens a socket.
+ * @throws Error whose message starts with `UNREACHABLE`.
+ */
 export function openSocket(address: string, tls: ClientTls | null, timeoutMs: number): Promise<Socket> {
   const place = splitAddress(address);
   return new Promise((resolve, fail) => {

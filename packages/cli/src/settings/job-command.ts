@@ -75,7 +75,10 @@ export function isJobCommand(command: { readonly name: string }): command is Job
   return isJobCommandName(command.name);
 }
 
-/** The node validates states and job ids. @throws UsageError */
+/**
+ * The node validates states and job ids.
+ * @throws UsageError
+ */
 export function parseJobCommand(
   name: JobCommand['name'],
   words: readonly string[],

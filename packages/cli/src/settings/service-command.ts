@@ -30,7 +30,10 @@ export function isServiceCommand(command: { readonly name: string }): command is
   return isServiceCommandName(command.name);
 }
 
-/** The node validates names and input. @throws UsageError */
+/**
+ * The node validates names and input.
+ * @throws UsageError
+ */
 export function parseServiceCommand(
   name: ServiceCommand['name'],
   [first, input]: readonly string[],

@@ -19,8 +19,8 @@ const FILES_REMOVED_LAST: readonly string[] = [NODE_FILES.abandoned, NODE_FOLDER
 
 /**
  * Removes only the files that `start` and its nodes created, by name. Other files stay, and links are not followed. The marker file, which
- * identifies the directory as created by `start`, is removed
- * last, so that an interrupted run can be repeated. Returns the paths that were left.
+ * identifies the directory as created by `start`, is removed last, so that an interrupted run can be repeated. Returns the paths that were
+ * left.
  * @throws SmaltiError `STORAGE_LOCKED` if one of the nodes is running, since a node can outlive the `smalti start` process that launched
  * it. Nothing is removed then.
  */

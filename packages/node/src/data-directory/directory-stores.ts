@@ -292,7 +292,10 @@ export class DirectoryStores {
   }
 }
 
-/** Refuses a directory that a process on this machine has locked. It takes no lock itself. @throws SmaltiError `STORAGE_LOCKED`. */
+/**
+ * Refuses a directory that a process on this machine has locked. It takes no lock itself.
+ * @throws SmaltiError `STORAGE_LOCKED`.
+ */
 export async function refuseLocked(directory: string): Promise<void> {
   const holder = await findHolder(directory, NODE_LOCK).catch(() => null);
   if (holder === null || !holder.isSeen) return;

@@ -7,7 +7,10 @@ import { KEYSPACE_SIGNATURE } from '../machine/node-machine.ts';
 import { NODE_FILES } from './layout.ts';
 import { replaceFile, toWriteError } from './replace-file.ts';
 
-/** Returns the signature of the state machine that wrote a data directory. @throws SmaltiError `STORAGE_ACCESS`. */
+/**
+ * Returns the signature of the state machine that wrote a data directory.
+ * @throws SmaltiError `STORAGE_ACCESS`.
+ */
 export function recordedMachine(data: string): string {
   const path = join(data, NODE_FILES.machineRecord);
   try {
@@ -20,8 +23,8 @@ export function recordedMachine(data: string): string {
 }
 
 /**
- * Durably records which state machine a directory belongs to, before the directory's log is created. @throws SmaltiError `STORAGE_FULL`,
- * `STORAGE_ACCESS`.
+ * Durably records which state machine a directory belongs to, before the directory's log is created.
+ * @throws SmaltiError `STORAGE_FULL`, `STORAGE_ACCESS`.
  */
 export async function recordMachine(data: string, signature: string): Promise<void> {
   if (recordedMachine(data) === signature) return;

@@ -42,7 +42,10 @@ export async function storedId(data: string): Promise<string | undefined> {
   return text.trim() || undefined;
 }
 
-/** Stores the id durably. The caller must hold the directory's lock. @throws SmaltiError `STORAGE_ACCESS`, `STORAGE_FULL`. */
+/**
+ * Stores the id durably. The caller must hold the directory's lock.
+ * @throws SmaltiError `STORAGE_ACCESS`, `STORAGE_FULL`.
+ */
 export async function storeId(data: string, id: string): Promise<void> {
   if ((await storedId(data)) === id) return;
   const file = join(data, NODE_FILES.nodeId);

@@ -26,8 +26,7 @@ export async function markRemoved(data: string, cluster: string): Promise<void> 
 
 /**
  * Empties a directory that is marked as removed. If a node in this directory was ever removed from a cluster, returns that cluster's id,
- * and otherwise null. The new node must
- * join that cluster, and never bootstrap another.
+ * and otherwise null. The new node must join that cluster, and never bootstrap another.
  * @throws SmaltiError `STORAGE_LOCKED` if the removed node is still running.
  */
 export async function renewIfRemoved(data: string): Promise<string | null> {

@@ -3,7 +3,10 @@ import { dirname } from 'node:path';
 import { SmaltiError } from '@smalti/core';
 import { retryFileCall, syncFolder } from '@smalti/platform-node';
 
-/** Replaces a file atomically and durably, so a crash leaves either the old or the new content. @throws the system's error. */
+/**
+ * Replaces a file atomically and durably, so a crash leaves either the old or the new content.
+ * @throws the system's error.
+ */
 export async function replaceFile(path: string, text: string): Promise<void> {
   await writeFile(`${path}.new`, text, { mode: 0o600, flush: true });
   await retryFileCall(() => rename(`${path}.new`, path));

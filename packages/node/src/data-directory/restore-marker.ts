@@ -25,7 +25,10 @@ export class RestoreMarker implements RestoreRecord {
     this.#logger = logger;
   }
 
-  /** Marks a directory under construction as that of the first node of `cluster`. @throws SmaltiError `STORAGE_ACCESS`, `STORAGE_FULL`. */
+  /**
+   * Marks a directory under construction as that of the first node of `cluster`.
+   * @throws SmaltiError `STORAGE_ACCESS`, `STORAGE_FULL`.
+   */
   static async create(data: string, cluster: string): Promise<void> {
     await writeMarker(data, { cluster, joined: [] }).catch((cause: NodeJS.ErrnoException) => {
       const code = cause.code === 'ENOSPC' || cause.code === 'EDQUOT' ? 'STORAGE_FULL' : 'STORAGE_ACCESS';

@@ -22,7 +22,10 @@ export async function readStoreRecord(directory: string): Promise<StoreRecord | 
   return parseStoreRecord(file, text);
 }
 
-/** Replaces the record atomically and durably. @throws SmaltiError `STORAGE_FULL`, `STORAGE_ACCESS`. */
+/**
+ * Replaces the record atomically and durably.
+ * @throws SmaltiError `STORAGE_FULL`, `STORAGE_ACCESS`.
+ */
 export async function writeStoreRecord(directory: string, record: StoreRecord): Promise<void> {
   const path = join(directory, NODE_FILES.storeRecord);
   await replaceFile(path, formatStoreRecord(record)).catch((cause) => {

@@ -65,7 +65,10 @@ export function memberSettings(
   };
 }
 
-/** Returns the part of the settings that `openMember` and `openServers` share. @throws SmaltiError `BAD_OPTION`. */
+/**
+ * Returns the part of the settings that `openMember` and `openServers` share.
+ * @throws SmaltiError `BAD_OPTION`.
+ */
 export function optionSettings(source: SettingsSource, options: ServerOptions) {
   // A `password` taken from an unset environment variable must not silently disable authentication.
   if ('password' in options && (!options.password || options.password.length === 0)) {
@@ -80,8 +83,8 @@ export function optionSettings(source: SettingsSource, options: ServerOptions) {
 }
 
 /**
- * Returns the group keys from the `key` option. That option may be omitted only if `listen` is not set. @throws SmaltiError
- * `BAD_OPTION`.
+ * Returns the group keys from the `key` option. That option may be omitted only if `listen` is not set.
+ * @throws SmaltiError `BAD_OPTION`.
  */
 export function parseKeys(options: Partial<MemberOptions>): GroupKeys {
   const key = SettingsSource.fromOptions(options).get('key');

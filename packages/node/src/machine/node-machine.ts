@@ -20,9 +20,9 @@ export interface MachineContext {
   /** The id of the node. */
   readonly id: string;
   /**
-   * The folder `machine-state` in the data directory, which exists, and which only the state machine changes.
-   * The node keeps its content across restarts, but backups do not include it. A
-   * node without `data` passes a temporary directory, and removes it when it closes.
+   * The folder `machine-state` in the data directory. The folder already exists, and only the state machine changes it. The node keeps its
+   * content across restarts, but backups do not include it. A node without `data` passes a temporary directory, which is removed when the
+   * node closes.
    */
   readonly directory: string;
 }
@@ -41,8 +41,8 @@ export interface MachineOpener<Machine extends AnyStateMachine = AnyStateMachine
   readonly oldestVersion?: number;
   /**
    * Returns the state machine in its initial state. It must clear any state that an earlier process left in the directory, because the node
-   * then installs a checkpoint or replays the log. A machine with `needsPaging` may keep that state, because an install always comes first.
-   * The node calls it once, while it holds the lock of its data directory.
+   * then installs a checkpoint or replays the log. A machine with `needsPaging` may keep that state, because the node always installs a
+   * checkpoint into such a machine first. The node calls `open` once, while it holds the lock of its data directory.
    */
   open(context: MachineContext): Machine | Promise<Machine>;
 }
@@ -58,7 +58,7 @@ type EitherMachine<Command, Query, Result> =
  * A node calls the function once, before it locks its directory. `smalti start`, `restore` and `recover` also call it once, to read the
  * signature, and close the result. So a machine with files needs a {@link MachineOpener}, which only a node opens.
  *
- * The node calls the machine's `close` when it closes or fails to start, and waits for it before it unlocks the directory.
+ * The node calls the machine's `close` when it closes or fails to start, and unlocks the directory after `close` has finished.
  */
 export type HandWrittenMachine<Command, Query, Result> =
   | (() => EitherMachine<Command, Query, Result>)

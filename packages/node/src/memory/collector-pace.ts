@@ -13,9 +13,8 @@ const GROWTH_FLAG = /^--heap[-_]growing[-_]percent/;
 
 /**
  * Lets a small heap grow further between full collections. V8 derives that headroom from the growth of the heap itself, but charges buffers
- * against it too. Most of a node's state is in buffers, so by default the node would get only 8 MiB of headroom, and run a full collection twice a
- * second while it
- * writes or serves a checkpoint. Use this only in a process that runs nothing but a node.
+ * against it too. Most of a node's state is in buffers, so by default the node would get only 8 MiB of headroom, and run a full collection
+ * twice a second while it writes or serves a checkpoint. Use this only in a process that runs nothing but a node.
  * @param options the Node.js options of the process. If they set a growth percentage, it is left unchanged.
  */
 export function paceCollector(

@@ -54,7 +54,10 @@ export class HeapMeter {
     return rise === undefined ? this.needed : Math.max(0, rise.overhead + this.#machineState.memory);
   }
 
-  /** Call this after a full collection, when everything that survived is live. @param limit the limit of the heap, in bytes. */
+  /**
+   * Call this after a full collection, when everything that survived is live.
+   * @param limit the limit of the heap, in bytes.
+   */
   collected(now: number, limit: number): void {
     const { lasting } = this.#heap;
     const margin = Math.max(MIN_RISE_BYTES, (limit - this.needed) * MIN_RISE_SHARE);

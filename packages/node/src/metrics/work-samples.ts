@@ -75,8 +75,7 @@ function scanLocks(machine: KvMachine): readonly LockView[] {
  * Returns a sample for each labelled queue that has a value.
  *
  * @param combine merges the values of the other queues into one sample. Without `combine` those queues are omitted, as for counters: a sum
- * over a changing
- * set of queues would not be monotonic.
+ *   over a changing set of queues would not be monotonic.
  */
 export function perQueue(
   from: Sources,

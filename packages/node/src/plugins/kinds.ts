@@ -38,7 +38,10 @@ export interface TransportContext
 interface PluginKind<Given> {
   /** The contract that a plugin of this kind declares in its descriptor. */
   readonly contract: ContractName;
-  /** Validates the value of the option. @throws RangeError with the rule. */
+  /**
+   * Validates the value of the option.
+   * @throws RangeError with the rule.
+   */
   readonly check: (value: unknown) => Given;
 }
 
@@ -76,8 +79,8 @@ export type PluginKindName = keyof typeof PLUGIN_KINDS;
  * use, but `group.status()` lacks that field.
  *
  * A node checks what its plugins return. A missing method, a promise in place of a value, or a result of the wrong shape gives an error
- * that names the method. For a store or a transport, the node then does not start, or stops, with `PLUGIN_MISMATCH`. Each other contract
- * states its own effect.
+ * that names the method. If the plugin is a store or a transport, the node fails to start or stops, with `PLUGIN_MISMATCH`. For the other
+ * kinds, the plugin's contract describes what happens.
  */
 export type Plugins = {
   readonly [Kind in keyof typeof PLUGIN_KINDS]?: ReturnType<(typeof PLUGIN_KINDS)[Kind]['check']> | undefined;
@@ -101,7 +104,10 @@ function checkStrategies(value: unknown): readonly (AnyStateSync | (() => AnySta
   return createStrategies(value);
 }
 
-/** Returns a plugin that has the methods and declares the contract. @throws RangeError with `rule` if a method is missing. */
+/**
+ * Returns a plugin that has the methods and declares the contract.
+ * @throws RangeError with `rule` if a method is missing.
+ */
 function checkPlugin<Plugin>(
   value: unknown,
   contract: ContractName,

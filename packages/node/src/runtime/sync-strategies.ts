@@ -56,7 +56,10 @@ function attachArchive(strategy: AnyStateSync, archive: ChunkArchive): AnyStateS
   throw wrongResult(method, result, 'a strategy with the same name, signature and wire versions');
 }
 
-/** Returns the configured strategy that replaces a built-in one, or else the built-in one. @throws UsageError. */
+/**
+ * Returns the configured strategy that replaces a built-in one, or else the built-in one.
+ * @throws UsageError.
+ */
 function configuredOrBuiltIn(builtIn: AnyStateSync, given: readonly AnyStateSync[]): AnyStateSync {
   const strategy = given.find(({ name }) => name === builtIn.name) ?? builtIn;
   if (strategy.signature === builtIn.signature) return strategy;

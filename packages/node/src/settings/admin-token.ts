@@ -47,7 +47,8 @@ const PRINTABLE = /^[!-~]+$/;
 /**
  * Returns the admin token in a text, without comments and surrounding whitespace.
  *
- * @param shown the file that the text came from, for the error message. @throws UsageError. The message never shows the token.
+ * @param shown the file that the text came from, for the error message.
+ * @throws UsageError. The message never shows the token.
  */
 export function checkToken(where: string, shown: string | undefined, text: string): string {
   const token = withoutComments(text);

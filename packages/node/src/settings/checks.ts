@@ -9,7 +9,10 @@ import { isWildcard } from '../network/reachability.ts';
 import { s3UrlIn, whyNotLocalPath } from './archive-location.ts';
 import { findTypo, findUnexpanded } from './typing-hints.ts';
 
-/** Parses a value as it was given. @throws RangeError with the rule that the value breaks. */
+/**
+ * Parses a value as it was given.
+ * @throws RangeError with the rule that the value breaks.
+ */
 export type Check<T> = (value: unknown) => T;
 
 export const LOG_LEVELS = Object.freeze(['debug', 'info', 'warn', 'error', 'silent'] as const);
@@ -142,7 +145,10 @@ export const keySetUrl: Check<string> = (value) => {
   return url.href;
 };
 
-/** Accepts an object that has `method`. @param expected describes such an object. */
+/**
+ * Accepts an object that has `method`.
+ * @param expected describes such an object.
+ */
 export function withMethod(method: string, expected: string): Check<unknown> {
   return (value) => {
     if (typeof Reflect.get(Object(value), method) !== 'function') throw new RangeError(`must be ${expected}`);
@@ -150,7 +156,10 @@ export function withMethod(method: string, expected: string): Check<unknown> {
   };
 }
 
-/** Accepts a text for which `convert` does not throw. @param foreign matches a character that `rule` forbids. */
+/**
+ * Accepts a text for which `convert` does not throw.
+ * @param foreign matches a character that `rule` forbids.
+ */
 function identifierCheck<T>(convert: (given: string) => T, rule: string, foreign: RegExp): Check<T> {
   return (value) => {
     try {

@@ -5,7 +5,10 @@ import { UsageError } from './usage-error.ts';
 /** The flags of a command line, by their names without dashes. */
 export type Flags = Readonly<Record<string, unknown>>;
 
-/** Returns the checked value of a flag, or `otherwise` if it was not given. @throws UsageError. */
+/**
+ * Returns the checked value of a flag, or `otherwise` if it was not given.
+ * @throws UsageError.
+ */
 export function readFlag<T>(flags: Flags, name: string, check: checks.Check<T>, otherwise: T): T {
   const value = flags[name];
   return value === undefined ? otherwise : checked(`--${name}`, value, check);
@@ -24,7 +27,10 @@ export function checked<T>(where: string, value: unknown, check: checks.Check<T>
   }
 }
 
-/** Reads the file that a flag names. @throws UsageError with `advice`. */
+/**
+ * Reads the file that a flag names.
+ * @throws UsageError with `advice`.
+ */
 export function readNamedFile(flag: string, file: string, advice: string): Uint8Array {
   try {
     return readFileSync(file);
@@ -36,7 +42,10 @@ export function readNamedFile(flag: string, file: string, advice: string): Uint8
 export const IS_DIRECTORY_TEXT =
   'it is a directory, which Docker creates if the source of a mounted file is missing';
 
-/** Describes a failure to read a file. @param advice applies unless the error has a more specific cause. */
+/**
+ * Describes a failure to read a file.
+ * @param advice applies unless the error has a more specific cause.
+ */
 export function whyUnreadable(error: unknown, advice: string): string {
   const { code, message } = error as NodeJS.ErrnoException;
   const causes: Readonly<Record<string, string>> = {

@@ -43,7 +43,10 @@ export function checkMachineSetting(value: unknown): MachineFactory | MachineOpe
   return value as MachineOpener;
 }
 
-/** Calls a `machine` function. @throws UsageError if the result is no new state machine; what the function throws. */
+/**
+ * Calls a `machine` function.
+ * @throws UsageError if the result is no new state machine; what the function throws.
+ */
 export function createMachine(create: MachineFactory): AnyStateMachine {
   const machine = create();
   const flaw = findFlaw(machine);

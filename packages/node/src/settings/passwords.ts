@@ -18,7 +18,8 @@ const PASSWORD_FILE_ADVICE = 'put a password in it, on a line of its own';
 /**
  * Returns the passwords in `texts`, one per line. Comment lines are detected separately in each text, so an element of an array may start with `#`.
  *
- * @param where the flag, option or variable. @throws UsageError. The message never shows a password.
+ * @param where the flag, option or variable.
+ * @throws UsageError. The message never shows a password.
  */
 export function parsePasswords(
   where: string,

@@ -130,8 +130,8 @@ export interface ServerLimits {
    */
   readonly maxClientBytes?: number;
   /**
-   * How much the tickets of one subject may use of the connections, subscriptions, calls and time that a node gives to all ticket holders,
-   * in percent. Default 50.
+   * A node limits the connections, subscriptions, calls and time of all ticket holders together. This option is the percentage of each
+   * limit that the tickets of one subject may use. Default 50.
    */
   readonly ticketSharePercent?: number;
 }
@@ -661,7 +661,7 @@ export const SETTINGS = {
       check: checks.withMethod('addEventListener', 'an AbortSignal, such as AbortSignal.timeout(30_000)'),
       ts: 'AbortSignal',
     },
-    help: "Aborts the start, and closes what was opened. If a state machine's `open` is pending, the directory and ports stay held until it settles; a new start in this process waits up to 5 seconds for that.",
+    help: "Aborts the start, and closes what was opened. If a state machine's `open` is pending, the directory and ports stay in use until `open` settles. A new start in this process waits up to 5 seconds for their release.",
   },
   config: {
     flag: 'config',

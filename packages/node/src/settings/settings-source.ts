@@ -52,7 +52,10 @@ export class SettingsSource implements SettingsOrigin {
     this.#findRawValue = find;
   }
 
-  /** Flags override environment variables, which override the config file. @throws UsageError if that file is invalid. */
+  /**
+   * Flags override environment variables, which override the config file.
+   * @throws UsageError if that file is invalid.
+   */
   static fromCommand(flags: Flags, environment: Environment): SettingsSource {
     const find = (setting: Setting) => findInFlags(flags, setting) ?? findInEnvironment(environment, setting);
     const named = find(SETTINGS.config);
@@ -108,7 +111,10 @@ export class SettingsSource implements SettingsOrigin {
     return value;
   }
 
-  /** Returns every setting that was given or has a default. @throws UsageError. */
+  /**
+   * Returns every setting that was given or has a default.
+   * @throws UsageError.
+   */
   values(): SettingValues {
     const entries = SETTING_ROWS.map(([key]) => [key, this.get(key)]);
     return Object.fromEntries(entries.filter(([, value]) => value !== undefined));

@@ -40,9 +40,16 @@ const ISSUE_OPTIONS: OptionNames<IssueTicketOptions> = {
 };
 
 /**
- * Returns a ticket for `connectSmalti`. It needs no connection to the cluster.
+ * Returns a ticket for `connectSmalti`. The function signs the ticket locally, and needs no connection to the cluster.
  *
  * @throws SmaltiError `BAD_OPTION` if an option is missing, unknown or invalid.
+ *
+ * @example
+ * ```ts
+ * import { issueTicket } from 'smalti';
+ *
+ * export const ticket = await issueTicket({ key: process.env.SMALTI_TICKET_KEY, subject: 'ada', grants: { read: ['prices'] } });
+ * ```
  */
 export async function issueTicket(options: IssueTicketOptions): Promise<string> {
   const where = (option: string): string => `issueTicket: ${option}`;

@@ -45,7 +45,10 @@ export class JwtValidator implements TicketValidator {
     this.#options = options;
   }
 
-  /** Replaces the verification keys. @throws RangeError that states the violated rule. */
+  /**
+   * Replaces the verification keys.
+   * @throws RangeError that states the violated rule.
+   */
   accept(texts: string | readonly string[], warn?: Warn): this {
     this.#keys = verificationKeysIn(texts, warn);
     return this;
@@ -113,7 +116,10 @@ export class JwtValidator implements TicketValidator {
   }
 }
 
-/** Some providers, such as Microsoft Entra, cannot put an object into a claim. `Ticket` validates the result. @throws SmaltiError `DENIED` */
+/**
+ * Some providers, such as Microsoft Entra, cannot put an object into a claim. `Ticket` validates the result.
+ * @throws SmaltiError `DENIED`
+ */
 function parseGrants(claim: unknown): TicketGrants {
   try {
     return (typeof claim === 'string' ? JSON.parse(claim) : claim) as TicketGrants;
@@ -126,7 +132,10 @@ function wrongIssuerText(iss: unknown): string {
   return `the ticket's issuer differs from the ticket issuer of the node: it is ${formatValue(iss)}`;
 }
 
-/** Returns the parts of a ticket without verifying them. @throws SmaltiError `DENIED` */
+/**
+ * Returns the parts of a ticket without verifying them.
+ * @throws SmaltiError `DENIED`
+ */
 async function decodeUnverified(ticket: string): Promise<{ header: JsonObject; payload: JsonObject }> {
   const { decodeJwt } = await import('jose/jwt/decode');
   const { decodeProtectedHeader } = await import('jose/decode/protected_header');
@@ -141,7 +150,10 @@ async function decodeUnverified(ticket: string): Promise<{ header: JsonObject; p
   return parts;
 }
 
-/** Only the given keys count: the headers `jwk`, `jku`, `x5u` and `x5c` are ignored. @throws SmaltiError `DENIED` */
+/**
+ * Only the given keys count: the headers `jwk`, `jku`, `x5u` and `x5c` are ignored.
+ * @throws SmaltiError `DENIED`
+ */
 async function isSignedBy(keys: readonly TicketKey[], ticket: string, now: number): Promise<boolean> {
   const { jwtVerify } = await import('jose/jwt/verify');
   for (const { key, algorithms } of keys) {
@@ -155,7 +167,10 @@ async function isSignedBy(keys: readonly TicketKey[], ticket: string, now: numbe
   return false;
 }
 
-/** Handles a failed verification. Returns null if another key might still verify the ticket. @throws SmaltiError `DENIED` otherwise. */
+/**
+ * Handles a failed verification. Returns null if another key might still verify the ticket.
+ * @throws SmaltiError `DENIED` otherwise.
+ */
 function refuseUnlessOtherKey({ code, claim, reason, message }: Error & JsonObject): null {
   if (code === 'ERR_JWS_SIGNATURE_VERIFICATION_FAILED' || code === 'ERR_JOSE_ALG_NOT_ALLOWED') return null;
   if (claim !== 'nbf' || reason !== 'check_failed') throw invalid(message.slice(0, 200));

@@ -59,7 +59,10 @@ export function verificationKeysIn(texts: string | readonly string[], warn?: War
   return keys;
 }
 
-/** Returns the first key in `text`. That key must be a shared secret or a private key. @throws RangeError that states the violated rule. */
+/**
+ * Returns the first key in `text`. That key must be a shared secret or a private key.
+ * @throws RangeError that states the violated rule.
+ */
 export function signingKeyIn(text: string, warn?: Warn): TicketKey {
   const [key] = parseKeys(text, 'private', warn);
   if (key === undefined) throw noKeyError(text);

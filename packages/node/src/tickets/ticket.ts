@@ -77,7 +77,10 @@ export class Ticket {
     return new Ticket(claims);
   }
 
-  /** Checks every name that a command or query of the keyspace uses. @throws SmaltiError `DENIED` */
+  /**
+   * Checks every name that a command or query of the keyspace uses.
+   * @throws SmaltiError `DENIED`
+   */
   authorize(operation: KvCommand | KvQuery): void {
     if (this.#grants.all === true) return;
     const touches = touchesOf(operation);
@@ -86,7 +89,10 @@ export class Ticket {
     for (const [right, name] of touches) this.require(right, name);
   }
 
-  /** Checks `read` to subscribe to a topic, or `write` to publish. @throws SmaltiError `DENIED` */
+  /**
+   * Checks `read` to subscribe to a topic, or `write` to publish.
+   * @throws SmaltiError `DENIED`
+   */
   authorizeTopic(right: 'read' | 'write', name: string): void {
     if (this.#grants.all !== true && /^__key(?:space|event)@/.test(name))
       throw denied('the ticket does not allow the topics of keyspace notifications, which can name any key');
@@ -105,7 +111,10 @@ export class Ticket {
     /* mark: grant-by-name */ this.require(NAMED_GRANTS[kind], Buffer.from(name).toString('latin1'));
   }
 
-  /** Checks one right on a name in its stored form. @throws SmaltiError `DENIED` */
+  /**
+   * Checks one right on a name in its stored form.
+   * @throws SmaltiError `DENIED`
+   */
   require(right: TicketRight, name: string): void {
     if (this.#grants.all === true && right !== 'join') return;
     // The locks of transactions belong to their keys, so not even the pattern `*` matches them.
@@ -124,7 +133,10 @@ export class Ticket {
   }
 }
 
-/** Checks the result of a validator. @throws SmaltiError `DENIED`, so that a mistake in the validator grants nothing. */
+/**
+ * Checks the result of a validator.
+ * @throws SmaltiError `DENIED`, so that a mistake in the validator grants nothing.
+ */
 function checkClaims(claims: TicketClaims): void {
   const invalid = (problem: string): SmaltiError =>
     denied(`${problem} (in the claims that the validator's method validate returned)`);

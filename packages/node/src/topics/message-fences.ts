@@ -36,7 +36,10 @@ export class MessageFences {
     this.#deps = deps;
   }
 
-  /** Sends a message to a peer, after a fence if the peer lacks the newest. @param index is the entry that the message must follow. */
+  /**
+   * Sends a message to a peer, after a fence if the peer lacks the newest.
+   * @param index is the entry that the message must follow.
+   */
   send(
     peer: TopicPeer,
     topic: string,

@@ -96,7 +96,10 @@ export function dismissalError({ renewals, group }: ClientContext): SmaltiError 
 export interface Outbox {
   /** True while the client has not read enough of the earlier replies. */
   readonly isCongested: boolean;
-  /** Adds a reply to the next frame. @param bytes the size of its payload. */
+  /**
+   * Adds a reply to the next frame.
+   * @param bytes the size of its payload.
+   */
   send(reply: OutgoingReply, bytes?: number): void;
   /** @param isOpen true if the subscription continues after this error. */
   fail(id: number, error: SmaltiError, isOpen?: true): void;

@@ -83,7 +83,10 @@ export class ClientRights {
     this.#adoptTicket(ticket);
   }
 
-  /** Checks a decoded command or query, and returns it. @throws SmaltiError `DENIED` */
+  /**
+   * Checks a decoded command or query, and returns it.
+   * @throws SmaltiError `DENIED`
+   */
   authorized<Call>(kind: 'commands' | 'queries', call: Call): Call {
     if (this.#ticket === null) return call;
     if (usesKeyspace(this.#context.service)) this.#ticket.authorize(call as KvCommand | KvQuery);
@@ -107,12 +110,19 @@ export class ClientRights {
     }
   }
 
-  /** Checks the right to subscribe to a topic, or to publish. @throws SmaltiError `DENIED` */
+  /**
+   * Checks the right to subscribe to a topic, or to publish.
+   * @throws SmaltiError `DENIED`
+   */
   authorizeTopic(right: 'read' | 'write', name: string): void {
     this.#ticket?.authorizeTopic(right, name);
   }
 
-  /** Counts a subscription that keeps a request of this size. @returns the function that releases it. @throws SmaltiError `OVERLOADED` */
+  /**
+   * Counts a subscription that keeps a request of this size.
+   * @returns the function that releases it.
+   * @throws SmaltiError `OVERLOADED`
+   */
   claimSubscription(bytes: number): () => void {
     const { tenant } = this;
     if (tenant.claim('subscriptions')) {

@@ -165,7 +165,10 @@ export class ClientTopics {
     }
   }
 
-  /** Returns true if the node is ready for topics, and otherwise starts to wait for that. @throws SmaltiError once for each failed wait. */
+  /**
+   * Returns true if the node is ready for topics, and otherwise starts to wait for that.
+   * @throws SmaltiError once for each failed wait.
+   */
   #ensureReady(): boolean {
     if (this.#broker.isReady) return true;
     const readiness = this.#readiness;

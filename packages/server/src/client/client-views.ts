@@ -143,7 +143,8 @@ export class ClientViews {
 
   /**
    * A short query can ask for millions of random members. A paged read is spread over several event loop turns, but any other read blocks
-   * the node. @throws SmaltiError `DENIED`
+   * the node.
+   * @throws SmaltiError `DENIED`
    */
   checkWork(query: unknown): void {
     if (this.#rights.hasTicket && gatewayOf<unknown>(this.#context.service).exceedsWork(query))

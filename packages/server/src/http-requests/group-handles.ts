@@ -24,7 +24,10 @@ export function handleOf<C, Q, R>(context: Context<HttpEnv>, group: Group<C, Q, 
   return handle;
 }
 
-/** Waits for the log to be open. @throws HttpError `NOT_READY` if that takes too long. */
+/**
+ * Waits for the log to be open.
+ * @throws HttpError `NOT_READY` if that takes too long.
+ */
 export async function awaitGroup<Service extends NodeService>(
   service: Service,
 ): Promise<NonNullable<Service['group']>> {

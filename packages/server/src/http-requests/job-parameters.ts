@@ -14,7 +14,10 @@ export function parseName(context: Context<HttpEnv>, parameter: 'queue' | 'sched
   return name;
 }
 
-/** Describes a name that does not exist. @param command lists the names. */
+/**
+ * Describes a name that does not exist.
+ * @param command lists the names.
+ */
 export function notFoundText(kind: 'queue' | 'schedule', name: string, command: string): string {
   const text = storedText(name.slice(0, 100));
   const shown = /[\p{C}\uFFFD]/u.test(text) ? percentEncoded(name.slice(0, 100)) : text;

@@ -9,14 +9,20 @@ const MAX_AGE_MS = 86_400_000;
 const DEFAULT_ROWS_PER_PAGE = 20;
 const MAX_ROWS_PER_PAGE = 100;
 
-/** Parses a boolean query parameter, which defaults to false. @throws HttpError 400. */
+/**
+ * Parses a boolean query parameter, which defaults to false.
+ * @throws HttpError 400.
+ */
 export function parseFlag(context: Context<HttpEnv>, name: string): boolean {
   const text = context.req.query(name) ?? 'false';
   if (text === 'true' || text === 'false') return text === 'true';
   throw invalidParameter(name, text, 'true or false');
 }
 
-/** Returns a timeout parameter, in milliseconds. @throws HttpError 400. */
+/**
+ * Returns a timeout parameter, in milliseconds.
+ * @throws HttpError 400.
+ */
 export function parseTimeout(
   context: Context<HttpEnv>,
   maxMs = MAX_WAIT_MS,
@@ -27,7 +33,10 @@ export function parseTimeout(
   return text === undefined ? defaultMs : wholeNumber(name, text, maxMs, 'the timeout in milliseconds');
 }
 
-/** Returns the size of a listing's page. @throws HttpError 400. */
+/**
+ * Returns the size of a listing's page.
+ * @throws HttpError 400.
+ */
 export function parseLimit(context: Context<HttpEnv>, rows: string): number {
   const limit = context.req.query('limit') ?? String(DEFAULT_ROWS_PER_PAGE);
   return Math.max(1, wholeNumber('limit', limit, MAX_ROWS_PER_PAGE, `the number of ${rows}`));
@@ -40,7 +49,10 @@ export function binaryParameter(context: Context<HttpEnv>, name: string): string
   return found === undefined ? null : decodeKey(found.slice(name.length + 1));
 }
 
-/** Parses a request parameter. @throws HttpError 400 if it is not an integer from 0 to `max`. */
+/**
+ * Parses a request parameter.
+ * @throws HttpError 400 if it is not an integer from 0 to `max`.
+ */
 export function wholeNumber(name: string, text: string, max: number, what: string): number {
   const value = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;
   if (value <= max) return value;

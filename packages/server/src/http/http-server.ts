@@ -123,7 +123,10 @@ export class HttpServer {
     return boundAddress(this.#server);
   }
 
-  /** Starts listening and returns the port. @throws SmaltiError `ADDRESS_IN_USE` or `BAD_OPTION`, whose message names `setting`. */
+  /**
+   * Starts listening and returns the port.
+   * @throws SmaltiError `ADDRESS_IN_USE` or `BAD_OPTION`, whose message names `setting`.
+   */
   listen(address: string, setting = '--http'): Promise<number> {
     return listenOn(this.#server, setting, address);
   }

@@ -198,7 +198,10 @@ export class RespServer implements ServerState {
     return boundAddress(this.#server);
   }
 
-  /** Starts listening and returns the port. @throws SmaltiError `ADDRESS_IN_USE` or `BAD_OPTION`, whose message names `setting`. */
+  /**
+   * Starts listening and returns the port.
+   * @throws SmaltiError `ADDRESS_IN_USE` or `BAD_OPTION`, whose message names `setting`.
+   */
   listen(address: string, setting = '--resp'): Promise<number> {
     return listenOn(this.#server, setting, address);
   }

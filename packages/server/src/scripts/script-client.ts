@@ -81,7 +81,10 @@ export class ScriptClient {
     this.#connection.protocol = protocol;
   }
 
-  /** Returns the reply to a command. @throws ScriptAborted */
+  /**
+   * Returns the reply to a command.
+   * @throws ScriptAborted
+   */
   call(words: readonly string[]): string {
     if (++this.#callCount > UNTIMED_CALLS) this.#host.checkTime();
     if (this.#unfinishedReply !== null) return this.#continueReply(this.#unfinishedReply);

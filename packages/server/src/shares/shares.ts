@@ -182,7 +182,10 @@ export class Shares {
     return usedMs < BURST_MS && this.pool.time.used(now) < (usedMs < LIGHT_USE_MS ? 2 : 1) * BURST_MS;
   }
 
-  /** Takes a token for a new client session, or returns one. @returns the milliseconds until the session may be opened. */
+  /**
+   * Takes a token for a new client session, or returns one.
+   * @returns the milliseconds until the session may be opened.
+   */
   takeSession(account: Account | null, count: 1 | -1): number {
     const now = this.clock.now();
     const buckets =

@@ -28,7 +28,10 @@ const FAULTS: readonly (readonly [fault: DemoFault, label: string, text: string]
   ],
 ];
 
-/** Returns the actions for one node. @param left is called when the node that serves this page is killed or paused. */
+/**
+ * Returns the actions for one node.
+ * @param left is called when the node that serves this page is killed or paused.
+ */
 export function nodeActions(
   view: ClusterView,
   member: MemberView,

@@ -58,7 +58,10 @@ export class JobItem {
   }
 }
 
-/** Shows a stored value. @param link the address of a page with more of it, or null. */
+/**
+ * Shows a stored value.
+ * @param link the address of a page with more of it, or null.
+ */
 export function excerptBlock(title: string, excerpt: Excerpt | null, link: string | null): Element[] {
   if (excerpt === null) return [];
   const { text, encoding, truncated, bytes: size } = excerpt;

@@ -35,8 +35,8 @@ export class Pager<Page extends Listing> {
   }
 
   /**
-   * Loads and shows the current page. @param path ends with `?` or `&`. If it differs from the previous path, the listing starts at the
-   * first page.
+   * Loads and shows the current page.
+   * @param path ends with `?` or `&`. If it differs from the previous path, the listing starts at the first page.
    */
   async load(path = this.#path): Promise<void> {
     if (path !== this.#path) this.#cursors = [];

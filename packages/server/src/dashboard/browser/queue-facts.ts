@@ -2,7 +2,10 @@
 import type { QueueLimitsView, QueueSummary, Rate } from '@smalti/node/view';
 import { bytes, count, dateTime, duration, exactDuration, pluralize, relativeTime } from './format.ts';
 
-/** Returns the address of a queue's page. @param selection a state, or the id of a job. */
+/**
+ * Returns the address of a queue's page.
+ * @param selection a state, or the id of a job.
+ */
 export function queueLink({ encodedName }: Pick<QueueSummary, 'encodedName'>, selection = 'waiting'): string {
   return `#queues/${encodedName}/${selection}`;
 }

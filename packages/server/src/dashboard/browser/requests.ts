@@ -39,7 +39,10 @@ export function takeTokenFromAddress(): void {
   history.replaceState(null, '', location.pathname + location.search);
 }
 
-/** Sends a request and parses the JSON response. @throws Error with the node's message, or if the node does not respond. */
+/**
+ * Sends a request and parses the JSON response.
+ * @throws Error with the node's message, or if the node does not respond.
+ */
 export async function fetchJson<Answer>(path: string, asked: RequestOptions = {}): Promise<Answer> {
   const { method = 'GET', body, headers = {}, timeoutMs = TIMEOUT_MS, token: withToken = true } = asked;
   const response = await fetch(path, {

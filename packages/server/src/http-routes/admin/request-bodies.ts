@@ -75,7 +75,10 @@ function parseMember(text: string): MemberFields {
   return value as MemberFields;
 }
 
-/** Reads the index from the path and the reason from the JSON body. @throws HttpError `BAD_REQUEST`. */
+/**
+ * Reads the index from the path and the reason from the JSON body.
+ * @throws HttpError `BAD_REQUEST`.
+ */
 export async function readSkipRequest(context: Context<HttpEnv>): Promise<{ index: number; reason: string }> {
   const index = wholeNumber('index', context.req.param('index') ?? '', Number.MAX_SAFE_INTEGER, 'an index');
   return { index, reason: parseReason(decodeText(await readBody(context, MAX_SKIP_BODY_BYTES))) };

@@ -60,7 +60,10 @@ export class ConnectionBatcher {
     this.#isCollecting = true;
   }
 
-  /** Sends the batch. @param isAll is true if the connection has no other request in flight or partly received. */
+  /**
+   * Sends the batch.
+   * @param isAll is true if the connection has no other request in flight or partly received.
+   */
   end(isAll: boolean): void {
     this.#isCollecting = false;
     if (this.size === 0) return;

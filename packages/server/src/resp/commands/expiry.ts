@@ -71,7 +71,8 @@ export const expiryCommands: readonly RespCommand[] = [
     arity: 2,
     flags: readFlags,
     summary: "Returns a key's time to live in seconds.",
-    differs: 'Counts down by the clock of the node that serves the command.',
+    differs:
+      'Counts down by [group time](words.md#group-time), as the node that serves the command estimates it.',
     run: (call) => timeToLive(call, 'seconds'),
   },
   {

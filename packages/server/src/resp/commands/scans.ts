@@ -146,7 +146,10 @@ function pageReply(
   };
 }
 
-/** Encodes the members that exist, each with its value or score. @param from is the index in `members` of the first result. */
+/**
+ * Encodes the members that exist, each with its value or score.
+ * @param from is the index in `members` of the first result.
+ */
 function encodeEntries(
   found: KvResult,
   type: Type,

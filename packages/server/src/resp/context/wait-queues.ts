@@ -117,7 +117,10 @@ export class WaitQueues {
     return position;
   }
 
-  /** Waits for items. @param isImpatient has the client called soon, and after every change of its keys, even without items for it. */
+  /**
+   * Waits for items.
+   * @param isImpatient if true, the client is woken soon, and after every change of its keys, even if there are no items for it.
+   */
   wait(position: Position, isImpatient: boolean): void {
     position.isIdle = true;
     position.source = null;
