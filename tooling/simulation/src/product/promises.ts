@@ -92,17 +92,17 @@ export const PROMISES = {
   },
   'close-drains': {
     subject: 'Availability',
-    text: '`close()` waits for the work under locks and jobs, and gives nothing back while that work runs.',
+    text: '`close()` waits for the work under locks and jobs, and releases no lock or job while its work runs.',
     conditions: 'It waits for `timeoutMs` at most.',
   },
   'nothing-is-left': {
     subject: 'Availability',
     text: 'Ended work leaves no memory reservation, lease, waiter or subscription behind.',
-    conditions: 'Leases that a fault or a sync session leaves must expire.',
+    conditions: 'A lease that is left over from a fault or a sync session stays until it expires.',
   },
   'one-lock-holder': {
     subject: 'Locks',
-    text: 'A [lock](../guides/locks.md) is not granted while as many holders as it has permits still pass `held.check()`.',
+    text: 'A [lock](../guides/locks.md) is granted only while fewer than `permits` holders still pass `held.check()`.',
     conditions:
       'All processes use the same `permits`, and their clocks run at about the same rate. A holder can be paused right after the check, so only [fencing](../guides/locks.md#fencing-tokens) protects a resource.',
   },
@@ -238,7 +238,7 @@ export const PROMISES = {
   },
   'held-jobs-wait': {
     subject: 'Jobs',
-    text: 'A held job starts only after its batch has had no unfinished member, and no failed one.',
+    text: 'A held job starts only after a moment at which all members of its batch had finished, and none had failed.',
     conditions: "`onBatchFailure: 'run'` allows failed members.",
   },
   'jobs-are-released-once': {
@@ -286,7 +286,7 @@ export const PROMISES = {
     subject: 'Schedules',
     text: 'Each occurrence of a [schedule](../guides/schedules.md) becomes exactly one job.',
     conditions:
-      "It can be enqueued within `graceMs`, and `overlap` is `'queue'`. Occurrences may repeat if the voters' clocks are set back by more than three hours.",
+      "The job can be enqueued within `graceMs`, and `overlap` is `'queue'`. Occurrences may repeat if the voters' clocks are set back by more than three hours.",
   },
   'intervals-do-not-drift': {
     subject: 'Schedules',
@@ -326,7 +326,7 @@ export const PROMISES = {
     subject: 'Clients and tickets',
     text: 'A [client](../guides/client.md) leaves a node that stops, is silent or has no leader.',
     conditions:
-      'One of its addresses leads to a working node. It dials a single address again, which may be a load balancer.',
+      'One of its addresses leads to a working node. A client with a single address dials that address again, because it may be a load balancer.',
   },
   'clients-keep-trying': {
     subject: 'Clients and tickets',
@@ -340,7 +340,7 @@ export const PROMISES = {
   },
   'shares-hold': {
     subject: 'Clients and tickets',
-    text: 'Ticket holders cannot take what members and clients with a password need.',
+    text: 'Ticket holders cannot use up the resources that members and clients with a password need.',
     conditions: '[Shares](tickets.md#shares) lists the resources and the exceptions.',
   },
   'one-run-takes-effect': {
@@ -359,7 +359,7 @@ export const PROMISES = {
     subject: 'Services',
     text: "A quick call waits for a few runs of another caller's slow handler, and not for that caller's whole backlog.",
     conditions:
-      'It calls another handler, through another client or handle. See [slow calls](services.md#slow-calls).',
+      'The quick call must use another handler, and another client or handle. See [slow calls](services.md#slow-calls).',
   },
   'callers-are-verified': {
     subject: 'Services',
@@ -394,7 +394,7 @@ export const PROMISES = {
     subject: 'Services',
     text: 'A live query yields only committed results, never goes back in time, and reaches the newest result, also after a failover.',
     conditions:
-      'It may skip results in between. After two abrupt losses of a connection in a row, a client withholds it for up to 2 s. Further losses raise that to 4 s, 30 s and 2 minutes.',
+      'It may skip results in between. After two abrupt losses of a connection in a row, a client waits up to 2 s before it resends the query. Further losses raise that wait to 4 s, 30 s and 2 minutes.',
   },
 } satisfies Record<string, ProductPromise>;
 
