@@ -4,6 +4,7 @@ import { readAllDocuments } from './docs.ts';
 import { checkLinks, targetsIn } from './links.ts';
 import { checkManualSize } from './manual-size.ts';
 import { format, readRepository, repositoryRoot } from './repository.ts';
+import { ARCHITECTURE_PAGE, checkWalks } from './walks.ts';
 
 const repository = readRepository();
 const linkTargets = targetsIn(repositoryRoot);
@@ -11,6 +12,9 @@ const documents = readAllDocuments(repositoryRoot);
 const violations = [
   ...Object.values(checks).flatMap((check) => check(repository)),
   ...documents.flatMap((document) => checkLinks(document, linkTargets)),
+  ...documents
+    .filter(({ path }) => path === ARCHITECTURE_PAGE)
+    .flatMap((page) => checkWalks(page, repository)),
   ...checkManualSize(documents),
 ];
 for (const violation of violations) console.error(format(violation));

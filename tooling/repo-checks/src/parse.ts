@@ -1,5 +1,5 @@
 /** Extracts a source file's imports and references from its syntax tree. */
-import { type ImportDeclaration, parseSync, Visitor } from 'oxc-parser';
+import { type ImportDeclaration, parseSync, type Statement, Visitor } from 'oxc-parser';
 import type { SourceFile } from './repository.ts';
 
 export interface Reference {
@@ -21,6 +21,8 @@ export interface Syntax {
   readonly currentDates: readonly Reference[];
   /** The line numbers of top-level statements other than `export { name } from 'module'`. */
   readonly notReExports: readonly number[];
+  /** The top-level functions, classes and interfaces, and their own members: `Driver`, `Driver.step`, `Driver.#persist`. */
+  readonly declarations: ReadonlySet<string>;
 }
 
 const globalObjectNames = new Set(['globalThis', 'window', 'self', 'global']);
@@ -115,7 +117,22 @@ function parseUncached(file: SourceFile): Syntax {
     globals: [...globals.values()].filter(({ name, start }) => name.includes('.') || !keys.has(start)),
     currentDates,
     notReExports,
+    declarations: new Set(result.program.body.flatMap(declaredNames)),
   };
+}
+
+function declaredNames(statement: Statement): string[] {
+  const node = statement.type === 'ExportNamedDeclaration' ? statement.declaration : statement;
+  if (node?.type === 'FunctionDeclaration' && node.id !== null) return [node.id.name];
+  if ((node?.type !== 'ClassDeclaration' && node?.type !== 'TSInterfaceDeclaration') || node.id === null)
+    return [];
+  const owner = node.id.name;
+  const members = node.body.body.flatMap((member) => {
+    if (!('key' in member) || member.computed) return [];
+    if (member.key.type === 'PrivateIdentifier') return `${owner}.#${member.key.name}`;
+    return member.key.type === 'Identifier' ? `${owner}.${member.key.name}` : [];
+  });
+  return [owner, ...members];
 }
 
 type Expression = { readonly type: string };

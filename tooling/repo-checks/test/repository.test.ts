@@ -11,6 +11,7 @@ import { checkExcerpts } from '../src/doc-parts.ts';
 import { checkExamples, extractExamples, readComments, readDocuments } from '../src/docs.ts';
 import { ADAPTERS, publishedPackages, runPublint } from '../src/manifests.ts';
 import { format, readRepository, repositoryRoot } from '../src/repository.ts';
+import { ARCHITECTURE_PAGE, checkWalks } from '../src/walks.ts';
 
 const repository = readRepository();
 
@@ -29,6 +30,11 @@ describe('this repository', () => {
       /^['"]@smalti\/core['"]: *(minor|major)/m.test(readFileSync(join(repositoryRoot, path), 'utf8')),
     );
     expect(beyondPatch).toEqual([]);
+  });
+
+  it('declares every name in the walks of the architecture page', () => {
+    const text = readFileSync(join(repositoryRoot, ARCHITECTURE_PAGE), 'utf8');
+    expect(checkWalks({ path: ARCHITECTURE_PAGE, text }, repository).map(format)).toEqual([]);
   });
 
   it('has no page that imports a deprecated name of core', () => {
