@@ -3,9 +3,9 @@ import { cpSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from
 import { dirname, join } from 'node:path';
 import { repositoryRoot } from '@smalti/repo-checks';
 import { Application } from 'typedoc';
-import { API_FOLDER, API_INDEX, findSubject, SUBJECTS } from './api/subjects.ts';
+import { API_FOLDER, API_INDEX, findSubject } from './api/subjects.ts';
 import { brokenLinks } from './broken-links.ts';
-import { INDEX_PAGE, parseSections } from './sections.ts';
+import { API_SECTIONS, INDEX_PAGE, parseSections } from './sections.ts';
 import { type LinkTargets, toSitePage } from './site-page.ts';
 
 const siteDir = join(repositoryRoot, '.site');
@@ -13,9 +13,9 @@ const siteDir = join(repositoryRoot, '.site');
 const pagesDir = join(siteDir, 'pages');
 const htmlDir = join(siteDir, 'html');
 
-const apiPages = SUBJECTS.map(({ file }) => `${API_FOLDER}/${file}`);
 const sections = parseSections(readFileSync(join(repositoryRoot, INDEX_PAGE), 'utf8'));
-const documents = ['README.md', INDEX_PAGE, ...sections.flatMap(({ children }) => children), ...apiPages];
+const allSections = [...sections, ...API_SECTIONS];
+const documents = ['README.md', INDEX_PAGE, ...allSections.flatMap(({ children }) => children)];
 const pictures = globSync('docs/**/*.{svg,png}', { cwd: repositoryRoot });
 const linkTargets: LinkTargets = {
   apiPageOf(folder) {
@@ -34,11 +34,11 @@ for (const path of documents) {
       path,
       readFileSync(join(repositoryRoot, path), 'utf8'),
       linkTargets,
-      path === API_INDEX ? apiPages : [],
+      path === API_INDEX ? API_SECTIONS.map((each) => each.path) : [],
     ),
   );
 }
-for (const { path, text, children } of sections)
+for (const { path, text, children } of allSections)
   writeFileSync(join(pagesDir, path), toSitePage(path, text, linkTargets, children));
 for (const path of pictures) cpSync(join(repositoryRoot, path), join(pagesDir, path));
 

@@ -1,3 +1,5 @@
+import { API_FOLDER, PARTS } from './api/subjects.ts';
+
 export const INDEX_PAGE = 'docs/README.md';
 
 /** A heading of the index, as a page of the site's navigation. All paths are relative to the repository root. */
@@ -7,6 +9,20 @@ export interface Section {
   /** The pages that the section lists, in its order. */
   readonly children: readonly string[];
 }
+
+/** The parts of the API reference, which the navigation shows below its index. */
+export const API_SECTIONS: readonly Section[] = PARTS.map(({ title, introduction, subjects }) => ({
+  path: `${API_FOLDER}/${title.toLowerCase().replaceAll(' ', '-')}.md`,
+  text: [
+    `# ${title}`,
+    '',
+    introduction,
+    '',
+    ...subjects.map((each) => `- [${each.title}](${each.file})`),
+    '',
+  ].join('\n'),
+  children: subjects.map(({ file }) => `${API_FOLDER}/${file}`),
+}));
 
 export function parseSections(index: string): Section[] {
   return index

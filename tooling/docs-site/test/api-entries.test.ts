@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { readApi } from '../src/api/entries.ts';
 import { findMissingComments } from '../src/api/missing-comments.ts';
-import { renderPages } from '../src/api/pages.ts';
+import { findUninstalledImports, renderPages } from '../src/api/pages.ts';
 import { findStalePages, writePages } from '../src/api/stored-pages.ts';
 import { publicEntryPoints } from '../src/api/subjects.ts';
 
@@ -77,7 +77,10 @@ export interface Report {
   totals: { bytesReceivedFromAllPeers: number; bytesSentToAllPeers: number; millisecondsSpentWaitingForPeers: number };
 }
 interface OpenStore { passed: Sizes }
-/** Opens a store. */
+/**
+ * Opens a store.
+ * @example import { openStore } from '@smalti/raft';
+ */
 export declare function openStore(given: OpenStore): void;
 export function bare(): void {}
 function hidden(): void {}
@@ -111,13 +114,31 @@ it.each([
   ['a bare link to a member', 'its own [`close`](#baseclose)'],
   ['a bare link to an inherited member', 'the inherited [`close`](#baseclose)'],
   ['a bare link to a function', 'Undoes [`close`](#close)'],
-  ['the ordinary overload first', '## close\n\n```typescript\nclose(): void'],
-  ['the overload with an example first', '## wait\n\n```typescript\nwait(ms: number): void'],
+  ['the ordinary overload first', '#imports)\n\n```typescript\nclose(): void'],
+  ['the overload with an example first', '#imports)\n\n```typescript\nwait(ms: number): void'],
   ['an option with its overload', 'Closes with a reason.\n\n- `options.reason`: The reason.'],
   ['a long object type on several lines', '```typescript\ntotals: {\n  bytesReceivedFromAllPeers: number;\n'],
   ['parameters and errors', '- `options`: the settings.\n\n**Throws** Error if it is open.'],
 ])('a page shows %s', (_, text) => {
   expect(page).toContain(text);
+});
+
+it('an example may import a separate package only if smalti does not export its entry', () => {
+  expect(findUninstalledImports(pages)).toEqual([]);
+  const entries = api.entries.map((entry) => ({
+    ...entry,
+    exports: [{ entryPoint: 'smalti/toolkit', name: entry.name, isValue: true }],
+  }));
+  const bundled = renderPages({
+    entries,
+    entryOf: () => undefined,
+    typesUsedBy: () => [],
+    inheritedBy: () => [],
+    fieldsOf: () => [],
+  });
+  expect(findUninstalledImports(bundled)).toEqual([
+    expect.stringContaining('an example of openStore imports @smalti/raft'),
+  ]);
 });
 
 it('the index lists an object whose type is not exported', () => {

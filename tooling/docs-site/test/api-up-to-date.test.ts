@@ -2,14 +2,33 @@ import { publishedPackages, readDocuments, readRepository, repositoryRoot } from
 import { expect, it } from 'vitest';
 import { readApi } from '../src/api/entries.ts';
 import { findMissingComments } from '../src/api/missing-comments.ts';
-import { renderPages } from '../src/api/pages.ts';
+import { arrangeEntries } from '../src/api/page-order.ts';
+import { findUninstalledImports, renderPages } from '../src/api/pages.ts';
 import { findStalePages } from '../src/api/stored-pages.ts';
 import { publicEntryPoints } from '../src/api/subjects.ts';
 
 const api = await readApi(repositoryRoot, publicEntryPoints(publishedPackages(readRepository())));
+const pages = renderPages(api);
 
 it("docs/api matches the output of 'pnpm generate'", () => {
-  expect(findStalePages(repositoryRoot, renderPages(api))).toEqual([]);
+  expect(findStalePages(repositoryRoot, pages)).toEqual([]);
+});
+
+it('every page starts with its main entries', () => {
+  for (const [{ main }, entries] of arrangeEntries(api))
+    expect([...new Set(entries.map(({ name }) => name))].slice(0, main.length)).toEqual(main);
+});
+
+it.each([
+  ['common.md', "`import { SmaltiError } from 'smalti'`"],
+  ['group.md', "`import type { GroupHandle } from 'smalti/types'`"],
+  ['runtime.md', "`import { openMember } from '@smalti/node'` needs a [separate package]"],
+])('%s shows %s', (file, text) => {
+  expect(pages.get(`docs/api/${file}`)).toContain(text);
+});
+
+it('the examples of the exports of smalti import no separate package', () => {
+  expect(findUninstalledImports(pages)).toEqual([]);
 });
 
 it.each(['timing', 'limits', 'checkpoints'])('the option %s has typed fields', (option) => {

@@ -12,7 +12,7 @@ import {
   type SomeType,
 } from 'typedoc';
 import ts from 'typescript';
-import { OPAQUE_TYPES, SELECTED_EXPORTS, SELECTED_MEMBERS } from './subjects.ts';
+import { OPAQUE_TYPES, SELECTED_EXPORTS, SELECTED_MEMBERS, TYPES_ENTRY_POINT } from './subjects.ts';
 
 /** A function, constant, type or member, which gets one heading in the reference. */
 export interface Entry {
@@ -123,7 +123,11 @@ class ConvertedApi implements Api {
   constructor(root: string, context: Context, exports: ReadonlyMap<ts.Symbol, Export[]>) {
     this.#context = context;
     this.#program = context.program;
-    const symbols = new Set(exports.keys());
+    const symbols = new Set(
+      [...exports]
+        .filter(([, all]) => all.some(({ entryPoint }) => entryPoint !== TYPES_ENTRY_POINT))
+        .map(([symbol]) => symbol),
+    );
     for (const symbol of symbols) {
       const fileName = symbol.declarations?.[0]?.getSourceFile().fileName;
       if (fileName === undefined || fileName.includes('/node_modules/')) continue;

@@ -8,23 +8,19 @@ import {
   type SignatureReflection,
 } from 'typedoc';
 import { type Api, type Entry, partsOf, withMembers } from './entries.ts';
+import { arrangeEntries, CATEGORIES, categoryOf, compareNames } from './page-order.ts';
 import { formatDeclaration, formatSignature, formatType, keywordOf } from './signatures.ts';
-import { API_FOLDER, API_INDEX, findSubject, SUBJECTS, type Subject } from './subjects.ts';
+import { API_FOLDER, API_INDEX, isBundled, PARTS, type Subject } from './subjects.ts';
 
 const NOTICE = '<!-- Generated from the doc comments by `pnpm generate`. Do not edit. -->';
 /** Blocks marked `ts` are programs that compile, which a signature is not. The examples are compiled from their comments. */
 const FENCE = '```typescript';
+const SEPARATE_PACKAGE = 'needs a [separate package](README.md#imports)';
 
 /** Returns the text of each page, by its path from the repository root. */
 export function renderPages(api: Api): Map<string, string> {
-  const bySubject = new Map(SUBJECTS.map((subject): [Subject, Entry[]] => [subject, []]));
-  for (const entry of api.entries.toSorted(compareEntries)) {
-    const subject = findSubject(entry.path);
-    if (subject === undefined)
-      throw new Error(`no API page covers ${entry.path}; add its folder to SUBJECTS`);
-    bySubject.get(subject)?.push(entry);
-  }
-  const pages = [...bySubject].filter(([, entries]) => entries.length > 0);
+  const bySubject = arrangeEntries(api);
+  const pages = [...bySubject];
   const urls = new Map(
     pages.flatMap(([{ file, title }, entries]) => {
       const all = entries.flatMap(withMembers);
@@ -33,31 +29,30 @@ export function renderPages(api: Api): Map<string, string> {
     }),
   );
   return new Map([
-    [API_INDEX, new PageWriter(api, urls, 'README.md').index(pages)],
+    [API_INDEX, new PageWriter(api, urls, 'README.md').index(bySubject)],
     ...pages.map(
-      ([{ file, title }, entries]) =>
-        [`${API_FOLDER}/${file}`, new PageWriter(api, urls, file).page(title, entries)] as const,
+      ([subject, entries]) =>
+        [
+          `${API_FOLDER}/${subject.file}`,
+          new PageWriter(api, urls, subject.file).page(subject, entries),
+        ] as const,
     ),
   ]);
 }
 
-const CATEGORIES = ['Functions', 'Objects', 'Options', 'Other types and constants'] as const;
-
-function categoryOf({ name, reflection, members }: Entry): (typeof CATEGORIES)[number] {
-  if (
-    reflection.kindOf(ReflectionKind.Function) ||
-    (reflection.kindOf(ReflectionKind.Variable) && reflection.type?.type === 'query')
-  )
-    return 'Functions';
-  if (name.endsWith('Options')) return 'Options';
-  const isObject =
-    reflection.kindOf(ReflectionKind.Class) || members.some((each) => each.reflection.signatures);
-  return isObject ? 'Objects' : 'Other types and constants';
-}
-
-function compareEntries(a: Entry, b: Entry): number {
-  const rank = (entry: Entry): number => CATEGORIES.indexOf(categoryOf(entry));
-  return rank(a) - rank(b) || a.name.localeCompare(b.name, 'en') || a.path.localeCompare(b.path, 'en');
+/** Lists the examples that import a separate package, although their entry needs only `smalti`. */
+export function findUninstalledImports(pages: ReadonlyMap<string, string>): string[] {
+  return [...pages].flatMap(([path, text]) =>
+    text
+      .split(/^## /m)
+      .filter((section) => !section.includes(SEPARATE_PACKAGE))
+      .flatMap((section) =>
+        [...section.matchAll(/['"](@smalti\/[^'"]+)['"]\)?;/g)].map(
+          ([, specifier]) =>
+            `${path}: an example of ${section.split('\n', 1)[0]} imports ${specifier}; import from smalti or one of its subpaths`,
+        ),
+      ),
+  );
 }
 
 /** Puts the ordinary overload first, which the sources must often declare last. It has an example, or else the fewest required arguments. */
@@ -87,6 +82,20 @@ function describedList(items: readonly (readonly [string, string])[]): string {
   return [...new Set(lines)].join('\n');
 }
 
+/** Formats the import from the entry's first entry point, which belongs to `smalti` if any does, and names the other entry points. */
+function formatImport({ exports: [first, ...others] }: Entry): string {
+  if (first === undefined) return '';
+  const statement = code(
+    `import ${first.isValue ? '' : 'type '}{ ${first.name} } from '${first.entryPoint}'`,
+  );
+  const alternatives = others.map(({ entryPoint, name, isValue }) => {
+    if (name !== first.name) return `${code(entryPoint)} as ${code(name)}`;
+    return code(entryPoint) + (isValue && !first.isValue ? ' as a value' : '');
+  });
+  const line = isBundled(first.entryPoint) ? statement : `${statement} ${SEPARATE_PACKAGE}`;
+  return others.length === 0 ? line : `${line} (also exported by ${alternatives.join(', ')})`;
+}
+
 class PageWriter {
   readonly #api: Api;
   readonly #urls: ReadonlyMap<Entry, string>;
@@ -98,22 +107,54 @@ class PageWriter {
     this.#file = file;
   }
 
-  index(pages: readonly (readonly [Subject, readonly Entry[]])[]): string {
-    const sections = pages.flatMap(([{ file, title }, entries]) => [
-      `## ${title}`,
-      `See [${file}](${file}).`,
-      this.#contents(entries.filter((each) => categoryOf(each) !== 'Other types and constants')),
-    ]);
+  index(pages: ReadonlyMap<Subject, readonly Entry[]>): string {
+    const sections = PARTS.flatMap(({ title, introduction, subjects }) => {
+      const rows = [...pages]
+        .filter(([subject]) => subjects.includes(subject))
+        .map(([subject, entries]) => {
+          const others = entries.filter(
+            (each) =>
+              !subject.main.includes(each.name) && ['Functions', 'Objects'].includes(categoryOf(each)),
+          );
+          return `| [${subject.title}](${subject.file}) | ${this.#mainLinks(subject, entries).join(', ')} | ${this.#sortedLinks(others).join(', ')} |`;
+        });
+      const table = ['| page | main entries | other functions and objects |', '| --- | --- | --- |', ...rows];
+      return [`## ${title}`, introduction, table.join('\n')];
+    });
     const introduction =
       'These pages give the signature and the doc comment of each public function, method and option of the library, the client, the toolkit and the test cluster. The [guides](../README.md) teach by example.';
+    const imports =
+      'Each entry starts with its import. The package `smalti` includes all subpaths that start with `smalti/`. A package whose name starts with `@smalti/` must be [installed separately](../toolkit/plugins.md#try-it-in-an-application). An entry without an import is listed because a public signature uses it.';
     const omissions =
       'The packages from which `smalti` is assembled (`cli`, `collections`, `keyspace`, `node`, `server` and `wire`) have further exports, which their READMEs introduce.';
-    return `${paragraphs('# API reference', NOTICE, introduction, omissions, ...sections)}\n`;
+    return `${paragraphs('# API reference', NOTICE, introduction, ...sections, '## Imports', imports, omissions)}\n`;
   }
 
-  page(title: string, entries: readonly Entry[]): string {
-    const introduction = 'This page is part of the [API reference](README.md).';
-    return `${paragraphs(`# ${title}`, NOTICE, introduction, this.#contents(entries), ...entries.map((each) => this.#section(each)))}\n`;
+  page(subject: Subject, entries: readonly Entry[]): string {
+    const guides = Object.entries(subject.guides).map(([label, path]) => `[${label}](../${path})`);
+    const part = PARTS.find(({ subjects }) => subjects.includes(subject))?.title;
+    const [partAnchor] = anchorsOf(`# ${part}`);
+    const text = paragraphs(
+      `# ${subject.title}`,
+      NOTICE,
+      labelled('**Read first**', guides),
+      labelled('**Main entries**', this.#mainLinks(subject, entries)),
+      `This page is part of the [${part}](README.md#${partAnchor}), and ends with a list of [all its entries](#all-entries).`,
+      ...entries.map((each) => this.#section(each)),
+      '## All entries',
+      this.#contents(entries),
+    );
+    return `${text}\n`;
+  }
+
+  #mainLinks({ main }: Subject, entries: readonly Entry[]): string[] {
+    return main
+      .flatMap((name) => entries.find((each) => each.name === name) ?? [])
+      .map((each) => this.#link(each));
+  }
+
+  #sortedLinks(entries: readonly Entry[]): string[] {
+    return entries.toSorted(compareNames).map((each) => this.#link(each));
   }
 
   #contents(entries: readonly Entry[]): string {
@@ -121,20 +162,17 @@ class PageWriter {
       ...CATEGORIES.map((category) =>
         labelled(
           `**${category}**`,
-          entries.filter((each) => categoryOf(each) === category).map((each) => this.#link(each)),
+          this.#sortedLinks(entries.filter((each) => categoryOf(each) === category)),
         ),
       ),
     );
   }
 
   #section(entry: Entry): string {
-    const exports = entry.exports.map(
-      ({ entryPoint, name }) => code(entryPoint) + (name === entry.name ? '' : ` (as ${code(name)})`),
-    );
     return paragraphs(
       `## ${headingOf(entry)}`,
+      formatImport(entry),
       this.#body(entry),
-      labelled('Exported by', exports),
       labelled('Members', categoryOf(entry) === 'Objects' ? this.#memberLinks(entry.members) : []),
       labelled('Inherited members', this.#memberLinks(this.#api.inheritedBy(entry))),
       ...entry.members.flatMap((member) => [`### ${headingOf(member)}`, this.#body(member)]),

@@ -6,11 +6,19 @@ export const API_FOLDER = 'docs/api';
 export const API_INDEX = `${API_FOLDER}/README.md`;
 
 /**
- * Entry points without entries: internals, commands, `smalti/types`, and the parts from which `smalti` is assembled. Their types still get entries when
- * a public signature uses them.
+ * Entry points without entries: internals, commands, and the parts from which `smalti` is assembled. Their types still get entries
+ * when a public signature uses them.
  */
-const UNLISTED =
-  /\/(internal|offline)$|^smalti\/types$|^create-|^@smalti\/(cli|collections|keyspace|node|server|wire)(\/|$)/;
+const UNLISTED = /\/(internal|offline)$|^create-|^@smalti\/(cli|collections|keyspace|node|server|wire)(\/|$)/;
+
+/** An export of this entry point gets an entry only if a public signature uses it, or another entry point exports it too. */
+export const TYPES_ENTRY_POINT = 'smalti/types';
+
+/** Returns whether an entry point belongs to the package `smalti`, which is all that the README installs. */
+export const isBundled = (entryPoint: string): boolean => !entryPoint.startsWith('@');
+
+export const isForApplications = (entryPoint: string): boolean =>
+  isBundled(entryPoint) && entryPoint !== 'smalti/toolkit' && entryPoint !== TYPES_ENTRY_POINT;
 
 /** These exports of unlisted entry points do get entries, because the documentation tells programs to use them. */
 export const SELECTED_EXPORTS: Readonly<Record<string, readonly string[]>> = {
@@ -73,85 +81,282 @@ export function publicEntryPoints(packages: readonly Package[]): Map<string, str
           : [[name, posix.join(folder, source)]];
       }),
     );
-  return new Map(all.sort(([a], [b]) => Number(a.startsWith('@')) - Number(b.startsWith('@'))));
+  return new Map(all.sort(([a], [b]) => Number(isBundled(b)) - Number(isBundled(a))));
 }
 
 export interface Subject {
   readonly file: string;
   readonly title: string;
+  /** The pages that teach the subject, by link text. The paths are relative to `docs`. */
+  readonly guides: Readonly<Record<string, string>>;
+  /** The names of the entries with which the page starts, in the order in which a reader needs them. */
+  readonly main: readonly string[];
   /** Prefixes of source paths, without `packages/` and `src/`. The longest matching prefix of all subjects wins. */
   readonly sources: readonly string[];
 }
 
-const subject = (name: string, title: string, ...sources: string[]): Subject => ({
-  file: `${name}.md`,
-  title,
-  sources,
-});
+/** A part of the reference, with the pages for one kind of reader. */
+export interface Part {
+  readonly title: string;
+  readonly introduction: string;
+  readonly subjects: readonly Subject[];
+}
 
-export const SUBJECTS: readonly Subject[] = [
-  subject(
-    'smalti',
-    'Opening a member',
-    'smalti/',
-    'node/',
-    'server/',
-    'cli/',
-    'collections/facade/',
-    'keyspace/machine/machine',
-  ),
-  subject('collections', 'Collections and transactions', 'collections/', 'keyspace/'),
-  subject(
-    'coordination',
-    'Locks, elections, topics and rate limiters',
-    'collections/locks/',
-    'collections/topics/',
-    'collections/rate-limits/',
-  ),
-  subject('jobs', 'Jobs, batches and schedules', 'collections/jobs/', 'keyspace/types/jobs/'),
-  subject('client', 'Clients', 'client/'),
-  subject('adapters', 'Adapters', 'adapters/'),
-  subject('testing', 'Test clusters', 'smalti/testing/'),
-  subject('services', 'Services and defined machines', 'machine/', 'smalti/service-', 'smalti/machine-'),
-  subject('group', 'Nodes and groups', 'raft/'),
-  subject('status', 'Status and events', 'raft/api/status', 'raft/api/events', 'raft/api/sync'),
-  subject('machines', 'Hand-written state machines', 'core/contracts/machine/'),
-  subject(
-    'state-sync',
-    'Sync strategies',
-    'core/contracts/sync/',
-    'auto-sync/',
-    'log-replay/',
-    'snapshot-sync/',
-  ),
-  subject('sync-kit', 'Building blocks for sync strategies', 'sync-kit/'),
-  subject(
-    'storage',
-    'Log stores and checkpoint stores',
-    'core/contracts/storage/',
-    'core/building-blocks/storage/',
-    'core/building-blocks/steps/',
-    'storage-',
-  ),
-  subject(
-    'checkpoints',
-    'Checkpoint trees and client sessions',
-    'core/building-blocks/checkpoint/',
-    'core/building-blocks/client-session/',
-  ),
-  subject('archives', 'Archives and backups', 'core/contracts/archive/', 'backup/', 'storage-s3/'),
-  subject(
-    'transports',
-    'Transports',
-    'core/contracts/transport/',
-    'core/building-blocks/transport/',
-    'transport-',
-  ),
-  subject('platform', 'Clocks, disks and other ports', 'core/ports/', 'platform-node/'),
-  subject('core', 'Errors, codecs, identifiers and other contracts', 'core/', 'wire/'),
-  subject('compliance', 'Compliance suites', 'compliance/'),
-  subject('simulator', 'Simulator', 'simulator/'),
-];
+/** This page takes the exports for applications whose sources belong to a subject of the toolkit. */
+export const COMMON: Subject = {
+  file: 'common.md',
+  title: 'Errors, codecs, ticket validators and discovery',
+  guides: { Errors: 'reference/errors.md', Tickets: 'guides/tickets.md' },
+  main: ['SmaltiError', 'RejectCommand', 'Codec', 'jsonCodec', 'TicketValidator', 'Discovery'],
+  sources: [],
+};
+
+/** This page takes the entries that no application needs, but whose sources belong to a subject for applications. */
+export const RUNTIME: Subject = {
+  file: 'runtime.md',
+  title: 'Building blocks of members and machines',
+  guides: { '@smalti/node': '../packages/node/README.md', '@smalti/server': '../packages/server/README.md' },
+  main: ['openMember', 'openServers', 'runCommand'],
+  sources: [],
+};
+
+export const APPLICATION_API: Part = {
+  title: 'Application API',
+  introduction:
+    'These pages cover the exports of `smalti`, `smalti/client`, `smalti/testing`, `smalti/s3` and `smalti/adapters/*`.',
+  subjects: [
+    {
+      file: 'smalti.md',
+      title: 'Opening a member',
+      guides: { Manual: 'start/manual.md' },
+      main: ['openSmalti', 'Smalti', 'Collections', 'SmaltiOptions', 'sharedSmalti'],
+      sources: ['smalti/', 'node/', 'server/', 'cli/', 'collections/facade/', 'keyspace/machine/machine'],
+    },
+    {
+      file: 'collections.md',
+      title: 'Collections and transactions',
+      guides: {
+        Collections: 'guides/collections.md',
+        Transactions: 'guides/transactions.md',
+        Watches: 'guides/watches.md',
+      },
+      main: [
+        'ReplicatedMap',
+        'ReplicatedSet',
+        'ReplicatedVec',
+        'ReplicatedCell',
+        'ReplicatedOnce',
+        'ReplicatedPriorityQueue',
+        'Transaction',
+        'Mirror',
+      ],
+      sources: ['collections/', 'keyspace/'],
+    },
+    {
+      file: 'coordination.md',
+      title: 'Locks, elections, topics and rate limiters',
+      guides: {
+        'Locks and elections': 'guides/locks.md',
+        Topics: 'guides/topics.md',
+        'Rate limiter': 'guides/rate-limiter.md',
+      },
+      main: ['Lock', 'Held', 'LockOptions', 'Topic', 'TopicSubscription', 'RateLimiter', 'RateLimit'],
+      sources: ['collections/locks/', 'collections/topics/', 'collections/rate-limits/'],
+    },
+    {
+      file: 'jobs.md',
+      title: 'Jobs, batches and schedules',
+      guides: {
+        Jobs: 'guides/jobs.md',
+        'Batches and steps': 'guides/batches.md',
+        Schedules: 'guides/schedules.md',
+      },
+      main: [
+        'WorkQueue',
+        'Job',
+        'PutOptions',
+        'JobOptions',
+        'WorkOptions',
+        'WorkQueueOptions',
+        'DeadJobs',
+        'Batch',
+        'StoredSchedules',
+      ],
+      sources: ['collections/jobs/', 'keyspace/types/jobs/'],
+    },
+    {
+      file: 'services.md',
+      title: 'Services and defined machines',
+      guides: { 'Define a service': 'toolkit/services.md', 'Define a machine': 'toolkit/machines.md' },
+      main: [
+        'defineService',
+        'ServiceDeclaration',
+        'mapOf',
+        'MachineMap',
+        'ReadonlyMachineMap',
+        'ServiceContext',
+        'ServiceMember',
+        'defineMachine',
+      ],
+      sources: ['machine/', 'smalti/service-', 'smalti/machine-'],
+    },
+    {
+      file: 'client.md',
+      title: 'Clients',
+      guides: { Clients: 'guides/client.md' },
+      main: ['connectSmalti', 'ConnectOptions', 'SmaltiClient', 'connectService', 'ServiceClient'],
+      sources: ['client/'],
+    },
+    {
+      file: 'adapters.md',
+      title: 'Adapters',
+      guides: { Adapters: 'guides/adapters.md' },
+      main: ['SmaltiSessionStore', 'SmaltiKeyvStore', 'SmaltiRateLimitStore', 'createAdapter'],
+      sources: ['adapters/'],
+    },
+    {
+      file: 'testing.md',
+      title: 'Test clusters',
+      guides: { 'Testing your application': 'guides/testing.md' },
+      main: ['testCluster', 'TestCluster', 'TestClusterOptions', 'testService', 'TestService', 'explore'],
+      sources: ['smalti/testing/'],
+    },
+    {
+      file: 'machines.md',
+      title: 'Hand-written state machines',
+      guides: { 'Hand-written state machines': 'toolkit/hand-written-machines.md' },
+      main: ['StateMachine', 'ApplyContext', 'SnapshotStateMachine', 'Snapshot'],
+      sources: ['core/contracts/machine/'],
+    },
+    {
+      file: 's3.md',
+      title: 'The archive in S3',
+      guides: { Backups: 'operating/backup.md', 'Setting up S3': 'reference/s3.md' },
+      main: ['s3Archive', 'S3ArchiveOptions'],
+      sources: ['storage-s3/'],
+    },
+    COMMON,
+  ],
+};
+
+const TOOLKIT_API: Part = {
+  title: 'Toolkit and plugin API',
+  introduction:
+    'These pages cover `smalti/toolkit` and the separate `@smalti/*` packages. You need them to compose a node, to use its Raft group directly, or to write a plugin.',
+  subjects: [
+    {
+      file: 'group.md',
+      title: 'Nodes and groups',
+      guides: { 'Compose a node': 'toolkit/embedding.md' },
+      main: [
+        'composeNode',
+        'ComposeOptions',
+        'ComposedNode',
+        'ComposedJoinOptions',
+        'Group',
+        'GroupHandle',
+        'Members',
+      ],
+      sources: ['raft/'],
+    },
+    {
+      file: 'status.md',
+      title: 'Status and events',
+      guides: { Monitoring: 'operating/monitoring.md' },
+      main: ['GroupStatus', 'GroupEvent', 'GroupEventBody'],
+      sources: ['raft/api/status', 'raft/api/events', 'raft/api/sync'],
+    },
+    {
+      file: 'state-sync.md',
+      title: 'Sync strategies',
+      guides: { 'Write a sync strategy': 'toolkit/state-sync.md' },
+      main: [
+        'StateSync',
+        'SyncSession',
+        'SyncProvider',
+        'SyncContext',
+        'SyncSessionContext',
+        'SyncProviderContext',
+        'autoSync',
+        'logReplay',
+        'snapshotSync',
+      ],
+      sources: ['core/contracts/sync/', 'auto-sync/', 'log-replay/', 'snapshot-sync/'],
+    },
+    {
+      file: 'sync-kit.md',
+      title: 'Building blocks for sync strategies',
+      guides: { 'Write a sync strategy': 'toolkit/state-sync.md' },
+      main: ['asyncSession', 'AsyncSessionContext', 'EntrySession', 'EntryServer'],
+      sources: ['sync-kit/'],
+    },
+    {
+      file: 'storage.md',
+      title: 'Log stores and checkpoint stores',
+      guides: { Storage: 'toolkit/storage.md' },
+      main: ['LogStore', 'GroupLog', 'storeOver', 'LogMedium', 'SnapshotStore', 'openWal', 'openChunks'],
+      sources: [
+        'core/contracts/storage/',
+        'core/building-blocks/storage/',
+        'core/building-blocks/steps/',
+        'storage-',
+      ],
+    },
+    {
+      file: 'checkpoints.md',
+      title: 'Checkpoint trees and client sessions',
+      guides: { Checkpoints: 'reference/checkpoints.md' },
+      main: ['CheckpointCutter', 'ChunkPlan', 'SessionTable'],
+      sources: ['core/building-blocks/checkpoint/', 'core/building-blocks/client-session/'],
+    },
+    {
+      file: 'archives.md',
+      title: 'Archives and backups',
+      guides: { Backups: 'operating/backup.md' },
+      main: ['CheckpointArchive', 'writeBackup', 'verifyBackup', 'restoreBackup'],
+      sources: ['core/contracts/archive/', 'backup/'],
+    },
+    {
+      file: 'transports.md',
+      title: 'Transports',
+      guides: { Transports: 'toolkit/transports.md' },
+      main: ['Transport', 'StreamLinks', 'ByteStream', 'wsTransport', 'WsTransportOptions'],
+      sources: ['core/contracts/transport/', 'core/building-blocks/transport/', 'transport-'],
+    },
+    {
+      file: 'platform.md',
+      title: 'Clocks, disks and other ports',
+      guides: { 'Compose a node': 'toolkit/embedding.md' },
+      main: ['nodePlatform', 'NodePlatformOptions', 'Clock', 'Scheduler', 'Disk', 'Logger'],
+      sources: ['core/ports/', 'platform-node/'],
+    },
+    {
+      file: 'core.md',
+      title: 'Identifiers, buffers and other contracts',
+      guides: { 'Publish a plugin': 'toolkit/plugins.md' },
+      main: ['PluginDescriptor', 'Cursor', 'Entry', 'ByteWriter', 'ByteReader'],
+      sources: ['core/', 'wire/'],
+    },
+    RUNTIME,
+    {
+      file: 'compliance.md',
+      title: 'Compliance suites',
+      guides: { 'Publish a plugin': 'toolkit/plugins.md', 'Compliance suites': 'reference/compliance.md' },
+      main: ['registerCases', 'stateMachineSuite', 'stateSyncSuite', 'logStoreSuite', 'transportSuite'],
+      sources: ['compliance/'],
+    },
+    {
+      file: 'simulator.md',
+      title: 'Simulator',
+      guides: { '@smalti/simulator': '../packages/simulator/README.md' },
+      main: ['Simulation', 'SimulationOptions', 'SimNode', 'SimNetwork', 'SimDisk'],
+      sources: ['simulator/'],
+    },
+  ],
+};
+
+export const PARTS: readonly Part[] = [APPLICATION_API, TOOLKIT_API];
+export const SUBJECTS: readonly Subject[] = PARTS.flatMap(({ subjects }) => subjects);
 
 /** Returns the subject of a source file or package folder, given its path from the repository root. */
 export function findSubject(path: string): Subject | undefined {

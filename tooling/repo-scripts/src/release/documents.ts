@@ -31,7 +31,7 @@ export function collectDocuments(
     ...linkedFrom(guide, guide === 'docs/README.md' ? PAGE_PATTERN : REFERENCE_PAGE),
   ]);
   const name = links.packageIn(folder);
-  const exported = new RegExp(`^Exported by: .*\`${name}[\`/]`, 'm');
+  const exported = new RegExp(`^\`import .*['\`]${name}['\`/]`, 'm');
   const apiPages = linkedFrom(API_INDEX, API_PAGE).filter(
     (page) => guides.includes(API_INDEX) || exported.test(links.read(page) ?? ''),
   );
