@@ -138,7 +138,10 @@ function parseNames(text: string, known: readonly string[]): readonly string[] {
   return names;
 }
 
-/** Returns the rows with only the named systems. @throws UsageExit if no row has a system of one of these names. */
+/**
+ * Returns the rows with only the named systems.
+ * @throws UsageExit if no row has a system of one of these names.
+ */
 export function selectSystems(rows: readonly Row[], systems: readonly string[]): Row[] {
   const known = new Set(rows.flatMap(({ contenders }) => contenders.map(({ name }) => name)));
   const wrong = systems.find((name) => !known.has(name));

@@ -33,7 +33,10 @@ export interface MachineTicks {
   readonly own: number;
 }
 
-/** @param machine the content of `/proc/stat` @param self the content of `/proc/self/stat` */
+/**
+ * @param machine the content of `/proc/stat`
+ * @param self the content of `/proc/self/stat`
+ */
 export function machineTicks(
   machine = readFileSync('/proc/stat', 'latin1'),
   self = readFileSync('/proc/self/stat', 'latin1'),

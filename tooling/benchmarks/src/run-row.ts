@@ -26,7 +26,10 @@ export interface RowRun {
 const TURN_TIMEOUT_MS = 240_000;
 const SLOW_TURN_TIMEOUT_MS = 1_800_000;
 
-/** Measures one system once. @throws Error if the measurement fails or times out. */
+/**
+ * Measures one system once.
+ * @throws Error if the measurement fails or times out.
+ */
 async function measureOnce(
   { measure }: Contender,
   size: RunSize,

@@ -175,7 +175,10 @@ function emitDocs(lines: readonly string[], indent = ''): string {
   return `${indent}/**\n${lines.map((line) => `${indent} * ${line}\n`).join('')}${indent} */\n`;
 }
 
-/** Generates the expression that reads a property from the decoded message `raw`. @param at `[i]` for a list element. */
+/**
+ * Generates the expression that reads a property from the decoded message `raw`.
+ * @param at `[i]` for a list element.
+ */
 function emitRead(property: Property, at = ''): string {
   if ('parts' in property) {
     const { parts, isList, needs } = property;
@@ -203,7 +206,10 @@ function fieldsIn(property: Property): protobuf.Field[] {
   return 'parts' in property ? property.parts.flatMap(fieldsIn) : [property.field];
 }
 
-/** Generates the protobufjs fields for a property of an object. @param of the object, with `?` if it may be null. */
+/**
+ * Generates the protobufjs fields for a property of an object.
+ * @param of the object, with `?` if it may be null.
+ */
 function emitWrite(property: Property, of: string): string[] {
   const value = `${of}.${property.name}`;
   if ('parts' in property) {
@@ -283,7 +289,10 @@ ${properties.join('')}      };
   });
   return `${emitDocs(message.comment?.split('\n') ?? [])}export type ${name} =${members.join('')};
 
-/** What a decoded message holds. @param ${choice} which of its fields that is. */
+/**
+ * What a decoded message holds.
+ * @param ${choice} which of its fields that is.
+ */
 export function read${name}(message: ${className(message)}, ${choice}: NonNullable<${className(message)}['${choice}']>): ${name} {
   switch (${choice}) {
 ${reading.join('')}  }

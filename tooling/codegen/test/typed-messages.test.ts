@@ -21,7 +21,10 @@ it('message types follow the comments after their fields', () => {
       | ({ readonly type: 'word' } & Word)
       | ({ readonly type: 'plain-word' } & Plain);
 
-    /** What a decoded message holds. @param body which of its fields that is. */
+    /**
+     * What a decoded message holds.
+     * @param body which of its fields that is.
+     */
     export function readSaid(message: fixture.Said, body: NonNullable<fixture.Said['body']>): Said {
       switch (body) {
         case 'word': {

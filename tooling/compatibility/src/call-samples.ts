@@ -39,7 +39,10 @@ export const SETUP: readonly object[] = [
   { op: 'takejobs', name: 'a', terms: JOB_TERMS, count: 3, suspect: false },
 ];
 
-/** Returns the commands that complete {@link SETUP}, so that the queue has a job in every state. @param jobs the taken jobs. */
+/**
+ * Returns the commands that complete {@link SETUP}, so that the queue has a job in every state.
+ * @param jobs the taken jobs.
+ */
 export function jobEndingCommands(
   jobs: readonly { readonly id: string; readonly token: number }[],
 ): object[] {

@@ -49,7 +49,10 @@ export interface StoredFacts {
 /** All byte values, for use in keys and values. */
 export const ALL_BYTES = String.fromCharCode(...Array.from({ length: 256 }, (_, i) => i));
 
-/** Calls a command. @throws if the server replies with an error. */
+/**
+ * Calls a command.
+ * @throws if the server replies with an error.
+ */
 export async function call(client: RespClient, ...words: readonly string[]): Promise<Reply> {
   const reply = await client.call(...words);
   if (reply instanceof ErrorReply) throw reply;

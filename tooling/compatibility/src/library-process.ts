@@ -104,7 +104,10 @@ export class LibraryProcess<Api extends Functions = Api2> implements AsyncDispos
     }
   }
 
-  /** Calls a function of the program. @throws Error with the function's error and the process's stderr. */
+  /**
+   * Calls a function of the program.
+   * @throws Error with the function's error and the process's stderr.
+   */
   call<Name extends keyof Api>(
     name: Name,
     ...args: Parameters<Api[Name]>

@@ -112,7 +112,10 @@ export function recordJson(release: Release, name: string, document: unknown): v
   recordFolder(release, name, (folder) => writeFileSync(join(folder, `${name}.json`), text));
 }
 
-/** Returns the text of `<name>.json` in the archive `<archive>.tar.gz`. @throws Error like {@link unpack}. */
+/**
+ * Returns the text of `<name>.json` in the archive `<archive>.tar.gz`.
+ * @throws Error like {@link unpack}.
+ */
 export function recordedJson(release: Release, name: string, archive = name): string {
   const file = verifyChecksum(recordedFile(release, `${archive}.tar.gz`));
   return execFileSync('tar', ['-xzOf', file, `./${name}.json`], { encoding: 'utf8', maxBuffer: 2 ** 26 });
@@ -142,7 +145,10 @@ function verifyChecksum(file: string): string {
   throw new Error(`${file} does not match its checksum in ${CHECKSUM_FILE}: restore it from git`);
 }
 
-/** Unpacks an archive of a release. @throws Error if its checksum differs from the recorded one. */
+/**
+ * Unpacks an archive of a release.
+ * @throws Error if its checksum differs from the recorded one.
+ */
 export function unpack(file: string, folder: string): void {
   execFileSync('tar', ['-C', folder, '-xzf', verifyChecksum(file)]);
 }

@@ -31,7 +31,10 @@ interface MemberAddresses {
 
 type Process = LibraryProcess<Api>;
 
-/** Upgrades a group, and returns a summary of the load. @throws AssertionError if an invariant was violated. */
+/**
+ * Upgrades a group, and returns a summary of the load.
+ * @throws AssertionError if an invariant was violated.
+ */
 export async function upgradeUnderLoad(
   release: Release,
   scratch: string,

@@ -31,7 +31,10 @@ export function failedIndexOf(cluster: TallyCluster, id: string): number {
   return cluster.member(id).group.status().machineFailure?.at.index ?? 0;
 }
 
-/** Waits until all these nodes have failed at the same entry. @returns the index of that entry. */
+/**
+ * Waits until all these nodes have failed at the same entry.
+ * @returns the index of that entry.
+ */
 export async function untilFailed(cluster: TallyCluster, ids = cluster.ids): Promise<number> {
   const at = () => failedIndexOf(cluster, ids[0] ?? '');
   const haveFailed = () => at() > 0 && ids.every((id) => failedIndexOf(cluster, id) === at());

@@ -130,7 +130,10 @@ export abstract class ScriptedCluster<Member extends AnyReplica> {
     await this.until('all nodes are equal', same, limitMs);
   }
 
-  /** Advances time until the condition holds. @throws Error after `limitMs` virtual milliseconds. */
+  /**
+   * Advances time until the condition holds.
+   * @throws Error after `limitMs` virtual milliseconds.
+   */
   async until(what: string, holds: () => boolean, limitMs = 20_000): Promise<void> {
     if (await this.runUntil(holds, limitMs)) return;
     throw new Error(`timed out after ${limitMs} virtual ms: ${what}\n${this.describe()}`);

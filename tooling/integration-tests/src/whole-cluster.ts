@@ -59,7 +59,10 @@ export class WholeCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> extend
     this.tap = new WireTap(this.sim);
   }
 
-  /** Runs a scenario, and then kills all nodes. @throws Error that names the broken rule. */
+  /**
+   * Runs a scenario, and then kills all nodes.
+   * @throws Error that names the broken rule.
+   */
   async run(scenario: (cluster: this) => Promise<void>): Promise<void> {
     const ended = this.withTimeout(MAX_SCENARIO_MS, 'the scenario ends', scenario(this)).finally(() => {
       for (const host of this.sim.nodes) host.kill();
@@ -144,7 +147,10 @@ export class WholeCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> extend
     return true;
   }
 
-  /** Passes on the result of `work`. @throws Error after `limitMs` virtual milliseconds. */
+  /**
+   * Passes on the result of `work`.
+   * @throws Error after `limitMs` virtual milliseconds.
+   */
   withTimeout<T>(limitMs: number, what: string, work: Promise<T>): Promise<T> {
     const late = this.sleep(limitMs).then(() => {
       throw new Error(`timed out after ${limitMs} virtual ms: ${what}\n${this.describe()}`);

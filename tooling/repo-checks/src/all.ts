@@ -15,7 +15,7 @@ import { checkPackageReadmes } from './package-readmes.ts';
 import { checkPortBypasses } from './ports.ts';
 import type { Repository, Violation } from './repository.ts';
 import { checkRootManifest } from './root-manifest.ts';
-import { checkFileNames, checkIndexFiles } from './style.ts';
+import { checkBlockTags, checkFileNames, checkIndexFiles } from './style.ts';
 import { checkVersions } from './versions.ts';
 
 export type Check = (repository: Repository) => Violation[];
@@ -39,5 +39,6 @@ export const checks: Readonly<Record<string, Check>> = {
   'sources state the version of their package': checkVersions,
   'the root can be installed from git': checkRootManifest,
   'files are named in kebab-case': checkFileNames,
+  'block tags start a line of their comment': checkBlockTags,
   'an index.ts only re-exports, by name': checkIndexFiles,
 };

@@ -23,6 +23,8 @@ export interface Syntax {
   readonly notReExports: readonly number[];
   /** The top-level functions, classes and interfaces, and their own members: `Driver`, `Driver.step`, `Driver.#persist`. */
   readonly declarations: ReadonlySet<string>;
+  /** The doc comments without their delimiters, each with the number of its first line. */
+  readonly docComments: readonly { readonly text: string; readonly line: number }[];
 }
 
 const globalObjectNames = new Set(['globalThis', 'window', 'self', 'global']);
@@ -118,6 +120,9 @@ function parseUncached(file: SourceFile): Syntax {
     currentDates,
     notReExports,
     declarations: new Set(result.program.body.flatMap(declaredNames)),
+    docComments: result.comments
+      .filter(({ type, value }) => type === 'Block' && value.startsWith('*'))
+      .map(({ value, start }) => ({ text: value.slice(1), line: lineOf(start) })),
   };
 }
 

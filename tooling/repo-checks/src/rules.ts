@@ -29,8 +29,7 @@ const keyspace = 'packages/keyspace/src';
 
 /**
  * The zones: folders with their allowed imports. They cover the sources of published packages and of the guides' examples. Test files
- * follow only the general rules in
- * `imports.ts`.
+ * follow only the general rules in `imports.ts`.
  */
 export const zones: readonly Zone[] = [
   { folder: 'packages/core/src', portsOnly: true, mayImport: [] },

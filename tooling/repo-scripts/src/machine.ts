@@ -61,7 +61,10 @@ export class FreshMachine implements Disposable {
     this.env = { ...own, ...quiet, ...Object.fromEntries(registry), HOME: home };
   }
 
-  /** Runs a program to completion and returns its output. @throws Error with the output if it fails. */
+  /**
+   * Runs a program to completion and returns its output.
+   * @throws Error with the output if it fails.
+   */
   runSync(command: string, args: readonly string[], env = this.env, cwd = this.directory): string {
     const result = spawnSync(command, args, { ...OUTPUT_OPTIONS, cwd, env });
     if (result.status !== 0) {

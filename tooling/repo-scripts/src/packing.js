@@ -27,7 +27,10 @@ export function readPublicDeclaration(file) {
   );
 }
 
-/** Returns the license texts of the libraries that the modules belong to. @throws Error if a library has no license file. */
+/**
+ * Returns the license texts of the libraries that the modules belong to.
+ * @throws Error if a library has no license file.
+ */
 export function licensesOf(modules) {
   const folders = modules.flatMap(
     (id) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id.replaceAll('\\', '/')) ?? [],

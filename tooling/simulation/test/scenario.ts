@@ -78,7 +78,10 @@ export class Scenario {
     return cursor(TERM, index);
   }
 
-  /** Appends the entry on the leader, replicates it and commits it. @returns its index. */
+  /**
+   * Appends the entry on the leader, replicates it and commits it.
+   * @returns its index.
+   */
   append(draft: EntryDraft, nodes: readonly string[] = this.oracle.nodes, stamp = 0): number {
     const index = (this.#entries.length + 1) as Index;
     const entries = this.#framer.seal([draft], index, TERM, stamp);
@@ -92,7 +95,10 @@ export class Scenario {
     return index;
   }
 
-  /** Commits one step of a membership change. @returns its index. */
+  /**
+   * Commits one step of a membership change.
+   * @returns its index.
+   */
   changeMembers(outgoing: readonly Member[], nodes = this.oracle.nodes): number {
     const configuration = { voters: MEMBERS, outgoing, learners: [] };
     const payload = encodeConfiguration(configuration);
@@ -108,7 +114,10 @@ export class Scenario {
     return this.append({ kind: EntryKind.outcome, payload: encodeOutcome(outcome) });
   }
 
-  /** Gives all nodes an agreed checkpoint at a new checkpoint marker entry. @returns the index of that entry. */
+  /**
+   * Gives all nodes an agreed checkpoint at a new checkpoint marker entry.
+   * @returns the index of that entry.
+   */
   checkpoint(root = fakeRoot(1)): number {
     const marker = this.appendMarker();
     for (const node of this.oracle.nodes) this.storeCheckpoint(node, marker, root);
@@ -123,7 +132,10 @@ export class Scenario {
     this.oracle.checkpointStored(node, manifest);
   }
 
-  /** Resets the node's log to begin after `index`. @param last the new end of the log. */
+  /**
+   * Resets the node's log to begin after `index`.
+   * @param last the new end of the log.
+   */
   resetLog(node: string, index: number, last: number): void {
     const base = this.at(index);
     const terms = last > index ? [{ first: (index + 1) as Index, term: TERM }] : [];

@@ -40,7 +40,10 @@ export type GroupMessage =
   | ({ readonly type: 'topic-batch' } & TopicBatch)
   | ({ readonly type: 'topic-ack' } & TopicAck);
 
-/** What a decoded message holds. @param body which of its fields that is. */
+/**
+ * What a decoded message holds.
+ * @param body which of its fields that is.
+ */
 export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: NonNullable<smalti.group.v1.GroupMessage['body']>): GroupMessage {
   switch (body) {
     case 'append': {

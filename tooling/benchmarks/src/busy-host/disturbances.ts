@@ -16,7 +16,10 @@ const POOL_THREADS = Number(process.env.UV_THREADPOOL_SIZE ?? 4);
 /** A new job gets a thread when this many others have ended. */
 const JOBS_AHEAD = 10;
 
-/** Fills the pool with reads of a new FIFO, and returns a function that ends them. @throws Error if a job does not wait afterwards. */
+/**
+ * Fills the pool with reads of a new FIFO, and returns a function that ends them.
+ * @throws Error if a job does not wait afterwards.
+ */
 export async function fillThreadPool(waitMs: number, fifoPath: string): Promise<() => void> {
   execFileSync('mkfifo', [fifoPath]);
   const fifo = openSync(fifoPath, 'r+');

@@ -95,7 +95,10 @@ export class RespLoadClient implements Client {
   }
 }
 
-/** Adds {@link SCRIPT} to a server's cache. @throws Error if the server refuses it. */
+/**
+ * Adds {@link SCRIPT} to a server's cache.
+ * @throws Error if the server refuses it.
+ */
 export async function loadScript({ port }: LoadTask['endpoint']): Promise<void> {
   const socket = connect({ host: '127.0.0.1', port });
   socket.write(commandBytes('SCRIPT', 'LOAD', SCRIPT));

@@ -5,7 +5,10 @@ import type { LoadFigures, LoadTask } from './load-task.ts';
 /** This timeout is far longer than any load run takes. It prevents an endless wait for a response. */
 const WAIT_TIMEOUT_MS = 600_000;
 
-/** Runs a load in a child process. @throws Error if any response is unexpected. */
+/**
+ * Runs a load in a child process.
+ * @throws Error if any response is unexpected.
+ */
 export async function runLoad(task: LoadTask): Promise<LoadFigures> {
   const load = new Worker(process.execPath, [
     join(import.meta.dirname, 'load-process.ts'),

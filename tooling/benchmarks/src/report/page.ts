@@ -97,7 +97,10 @@ function replaceInReadme(readme: string, place: RegExp, text: string): string {
   throw new Error(`the README has no place for figures; it needs text that matches ${place}`);
 }
 
-/** Returns the README with the page's ratios for catch-up. @throws Error if the README lacks a row of their table. */
+/**
+ * Returns the README with the page's ratios for catch-up.
+ * @throws Error if the README lacks a row of their table.
+ */
 export function withCatchUpRatios(readme: string, results: readonly Result[]): string {
   return README_CATCH_UPS.reduce((text, [label, row, prefix]) => {
     const headlines = results.filter(({ name }) => name === row).flatMap(listHeadlines);
@@ -109,7 +112,10 @@ export function withCatchUpRatios(readme: string, results: readonly Result[]): s
   }, readme);
 }
 
-/** Returns the README with the page's ratios for writes. @throws Error if the README lacks the sentence that quotes them. */
+/**
+ * Returns the README with the page's ratios for writes.
+ * @throws Error if the README lacks the sentence that quotes them.
+ */
 export function withWriteRatios(readme: string, results: readonly Result[]): string {
   const headlines = results.filter(({ name }) => name === 'set').flatMap(listHeadlines);
   const range = (lines: RegExp): string => {
@@ -173,7 +179,10 @@ function formatFigures(results: readonly PublishedResult[]): string {
   ].join('\n\n');
 }
 
-/** Returns the page with its figures replaced by `results`. @throws Error if the page has no markers for the figures. */
+/**
+ * Returns the page with its figures replaced by `results`.
+ * @throws Error if the page has no markers for the figures.
+ */
 export function withFigures(page: string, results: readonly PublishedResult[]): string {
   const [begin, end] = [page.indexOf(BEGIN_MARKER), page.indexOf(END_MARKER)];
   if (begin < 0 || end < begin)

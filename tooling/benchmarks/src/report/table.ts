@@ -34,7 +34,10 @@ export function formatRatio(ratio: number): string {
   return ratio.toLocaleString('en-US', { minimumSignificantDigits: 2, maximumSignificantDigits: 2 });
 }
 
-/** Names the faster of two systems, with a factor above 1. @param ratio the speed of `first` divided by that of `other`. */
+/**
+ * Names the faster of two systems, with a factor above 1.
+ * @param ratio the speed of `first` divided by that of `other`.
+ */
 export function describeFaster(first: string, other: string, ratio: number): string {
   const factor = Math.max(ratio, 1 / ratio);
   if (!Number.isFinite(factor)) return 'too little to compare';

@@ -55,7 +55,10 @@ function contender(
   return { name, about, needs: [], measure };
 }
 
-/** Returns the scale benchmark in each of its sizes. @param stepNames the steps to run, or null for all. */
+/**
+ * Returns the scale benchmark in each of its sizes.
+ * @param stepNames the steps to run, or null for all.
+ */
 export function scaleRows(builds: readonly Build[], stepNames: readonly string[] | null): Row[] {
   const steps = STEPS.filter(({ name }) => stepNames?.includes(name) ?? true);
   return SIZES.map(({ name, label, megabytes, timeoutMs }) => {

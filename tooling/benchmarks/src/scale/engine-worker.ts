@@ -45,7 +45,10 @@ export class EngineWorker extends Worker {
     return status;
   }
 
-  /** Polls the status. @throws Error if the process exits, as it does when the benchmark times out. */
+  /**
+   * Polls the status.
+   * @throws Error if the process exits, as it does when the benchmark times out.
+   */
   async untilStatus(holds: (status: MemberStatus) => boolean): Promise<void> {
     while (!holds(await this.status())) await sleep(STATUS_POLL_MS);
   }

@@ -108,7 +108,10 @@ export class Worker extends Child {
     await this.ended;
   }
 
-  /** Returns the next message. @throws Error if the process exits instead. The error includes the end of its output. */
+  /**
+   * Returns the next message.
+   * @throws Error if the process exits instead. The error includes the end of its output.
+   */
   async next<T>(): Promise<T> {
     const { value, done } = await this.#lines.next();
     if (done !== true) return JSON.parse(value) as T;
@@ -130,8 +133,8 @@ export async function until(
 }
 
 /**
- * Waits until a server responds. @throws Error if one of the server's processes has exited or the server never responds. The error
- * includes the output of the processes.
+ * Waits until a server responds.
+ * @throws Error if one of the server's processes has exited or the server never responds. The error includes the output of the processes.
  */
 export async function untilServed(
   what: string,

@@ -1,7 +1,10 @@
 import { openSmalti, type Smalti } from 'smalti';
 import type { EmbeddedOptions } from './embedded.ts';
 
-/** Opens one of three members. @param place an `EmbeddedOptions` as JSON. */
+/**
+ * Opens one of three members.
+ * @param place an `EmbeddedOptions` as JSON.
+ */
 export function openMember(place: string): Promise<Smalti> {
   const { index, ports, directory } = JSON.parse(place) as EmbeddedOptions;
   const [listen = '', ...peers] = [...ports.slice(index), ...ports.slice(0, index)].map(

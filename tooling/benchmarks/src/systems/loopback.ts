@@ -24,7 +24,10 @@ async function withRate<T>(mbitPerSecond: number | null, work: () => Promise<T>)
   }
 }
 
-/** Brings up the loopback device, and returns the function that limits it. @throws Error outside a new network namespace. */
+/**
+ * Brings up the loopback device, and returns the function that limits it.
+ * @throws Error outside a new network namespace.
+ */
 export function openPrivateLoopback(): typeof withRate {
   // In a new namespace, even the loopback device is down.
   if (Object.keys(networkInterfaces()).length > 0) throw new Error('run this program with unshare --net');

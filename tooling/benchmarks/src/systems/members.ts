@@ -9,7 +9,10 @@ export interface Members {
   readonly pids: readonly number[];
   /** The last entry that the leader has applied. */
   leaderApplied(): Promise<number>;
-  /** The last entry that the watched member has applied. @throws Error while that member is not serving. */
+  /**
+   * The last entry that the watched member has applied.
+   * @throws Error while that member is not serving.
+   */
   applied(): Promise<number>;
   readonly leading: Child;
   /** The watched member. */

@@ -18,7 +18,10 @@ export interface LiveMemory {
 /** A snapshot of a large heap can take this long on a busy machine. */
 const WAIT_TIMEOUT_MS = 60_000;
 
-/** Returns the environment that makes a node report its live memory. @param snapshots the folder for heap snapshots, or null. */
+/**
+ * Returns the environment that makes a node report its live memory.
+ * @param snapshots the folder for heap snapshots, or null.
+ */
 export function liveMemoryEnv(
   id: string,
   directory: string,

@@ -39,7 +39,10 @@ export class LocalPods implements AsyncDisposable {
   readonly #pods = new Map<string, Pod>();
   #startedCount = 0;
 
-  /** @param starts the total number of pod starts. @param secrets the contents of the secret volume, by file name. */
+  /**
+   * @param starts the total number of pod starts.
+   * @param secrets the contents of the secret volume, by file name.
+   */
   constructor(set: StatefulSetManifest, starts: number, secrets: Readonly<Record<string, string>>) {
     this.#statefulSet = set;
     this.#namespaces = new Namespaces(starts);

@@ -62,7 +62,8 @@ class ResultChecker {
 
 /**
  * Runs the bank on three nodes. In each round one node loses power, falls behind and returns. The first three rounds are a rolling
- * upgrade. Returns the kinds of results that occurred. @throws Error if a result differs from the model's.
+ * upgrade. Returns the kinds of results that occurred.
+ * @throws Error if a result differs from the model's.
  */
 export async function runBank(seed: number): Promise<ReadonlySet<string>> {
   const checker = new ResultChecker((problem) => cluster.problems.push(problem));

@@ -92,7 +92,10 @@ export class Fleet extends WholeCluster<number, void, number, LedgerMachine> {
     check(error === null, `the group is blocked ${when}: ${error?.message}`);
   }
 
-  /** Runs `work` while clients write and read. @throws Error if a write is lost, or the number of voters leaves the given range. */
+  /**
+   * Runs `work` while clients write and read.
+   * @throws Error if a write is lost, or the number of voters leaves the given range.
+   */
   async underLoad(range: () => readonly [number, number], work: () => Promise<void>): Promise<void> {
     const clients = new Clients(this, { clients: 2, pauseMs: 300, timeoutMs: 6_000 });
     const over = clients.start();

@@ -43,7 +43,10 @@ export class DiskNode extends TestNode {
     };
   }
 
-  /** Opens the stores and starts the node. @param signature the signature of a custom state machine. */
+  /**
+   * Opens the stores and starts the node.
+   * @param signature the signature of a custom state machine.
+   */
   async boot(signature?: string): Promise<void> {
     this.failure = null;
     for (const volume of Object.values(this.volumes)) volume.restart();

@@ -56,7 +56,8 @@ interface Write {
 
 /**
  * Members and clients write through leaders that have little capacity, and that each cannot decode other commands, while links are cut
- * and leaders change. Returns the kinds of writers that a leader refused. @throws Error if a write is lost, doubled or out of order.
+ * and leaders change. Returns the kinds of writers that a leader refused.
+ * @throws Error if a write is lost, doubled or out of order.
  */
 export async function runRefusedForwards(seed: number): Promise<ReadonlySet<string>> {
   const machine = () => new JournalMachine();

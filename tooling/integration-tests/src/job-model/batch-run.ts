@@ -35,7 +35,10 @@ export class BatchRun {
     this.#padding = 'p'.repeat(seed % 2 === 0 ? 0 : 300);
   }
 
-  /** Returns the situations that were reached. @throws AssertionError at the first broken promise. */
+  /**
+   * Returns the situations that were reached.
+   * @throws AssertionError at the first broken promise.
+   */
   run(): ReadonlySet<string> {
     const random = this.#random;
     const weighted: [number, () => unknown][] = [

@@ -40,7 +40,10 @@ export class QueueInvariants {
     this.#name = name;
   }
 
-  /** Returns the result of `apply`, which applies the command. @throws AssertionError if a promise is broken. */
+  /**
+   * Returns the result of `apply`, which applies the command.
+   * @throws AssertionError if a promise is broken.
+   */
   check(machine: KvMachine, command: KvCommand, context: Context, apply: () => KvResult): KvResult {
     const { time, version } = context;
     const wasDue = this.#queryDueTime(machine) <= time;

@@ -172,8 +172,9 @@ export class QueueModel {
   }
 
   /**
-   * Takes up to `count` jobs. @param isOld true for the take operation of state machine version 3. That operation does not count lost
-   * leases, and does not isolate jobs that are suspected of crashing a worker.
+   * Takes up to `count` jobs.
+   * @param isOld true for the take operation of state machine version 3. That operation does not count lost leases, and does not isolate
+   * jobs that are suspected of crashing a worker.
    */
   take(count: number, leaseMs: number, isOld: boolean, suspect: boolean): ModelJob[] {
     if (this.isPaused || this.pausedUntil > this.time) return [];

@@ -57,7 +57,10 @@ export class QueueRun {
     this.#payload = 'p'.repeat(seed % 2 === 0 ? 0 : 300);
   }
 
-  /** Returns the states that jobs have been in. @throws AssertionError at the first difference. */
+  /**
+   * Returns the states that jobs have been in.
+   * @throws AssertionError at the first difference.
+   */
   run(): ReadonlySet<string> {
     const old = [
       () => this.#put(),

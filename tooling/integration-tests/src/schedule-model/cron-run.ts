@@ -84,7 +84,10 @@ export class CronRun {
     this.#random = new Simulation({ seed }).random;
   }
 
-  /** Returns the situations that the run has reached. @throws AssertionError */
+  /**
+   * Returns the situations that the run has reached.
+   * @throws AssertionError
+   */
   run(): ReadonlySet<string> {
     const random = this.#random;
     for (let step = 0; step < STEPS; step++) {

@@ -58,7 +58,10 @@ export function drawSlowPlan(seed: number): SlowPlan {
   };
 }
 
-/** Returns the duration of each failover. @throws Error that names the broken rule and the plan. */
+/**
+ * Returns the duration of each failover.
+ * @throws Error that names the broken rule and the plan.
+ */
 export function runSlowHosts(plan: SlowPlan): Promise<number[]> {
   const hosts = new TestHosts(plan.seed, Date.UTC(2030, 0, 1));
   return hosts.time.drive(new SlowRun(hosts, plan).run());

@@ -12,7 +12,10 @@ export function installInto(project: string): void {
   cpSync(join(import.meta.dirname, '../../programs/disk-calls.cjs'), join(project, 'disk-calls.cjs'));
 }
 
-/** Bundles the project's `app.mjs` with esbuild's defaults into `outdir`, and returns the file. @throws Error on any warning. */
+/**
+ * Bundles the project's `app.mjs` with esbuild's defaults into `outdir`, and returns the file.
+ * @throws Error on any warning.
+ */
 export function bundleApp(project: string, format: 'esm' | 'cjs', outdir: string): string {
   const outfile = join(outdir, format === 'esm' ? 'app.mjs' : 'app.cjs');
   const { warnings } = buildSync({

@@ -12,7 +12,10 @@ export type ListedBug = Bug & {
   readonly listFile: string;
 };
 
-/** Returns the bugs of one list. @throws Error if an id occurs twice. */
+/**
+ * Returns the bugs of one list.
+ * @throws Error if an id occurs twice.
+ */
 export async function loadList(listFile: string): Promise<readonly ListedBug[]> {
   const { BUGS } = (await import(pathToFileURL(listFile).href)) as { readonly BUGS: readonly Bug[] };
   const repeated = BUGS.find((bug, at) => BUGS.findIndex(({ id }) => id === bug.id) < at);

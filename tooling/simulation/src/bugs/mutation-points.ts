@@ -12,7 +12,10 @@ const COMPOUND_EXPRESSIONS = new Set(['LogicalExpression', 'BinaryExpression', '
 
 let filesByPoint: ReadonlyMap<string, string> | undefined;
 
-/** Returns the file of each mutation point in the product's source, relative to the repository root. @throws Error if a name occurs twice. */
+/**
+ * Returns the file of each mutation point in the product's source, relative to the repository root.
+ * @throws Error if a name occurs twice.
+ */
 export function findMutationPoints(): ReadonlyMap<string, string> {
   if (filesByPoint !== undefined) return filesByPoint;
   const files = new Map<string, string>();
@@ -26,7 +29,10 @@ export function findMutationPoints(): ReadonlyMap<string, string> {
   return files;
 }
 
-/** Returns the source with the operand at a mutation point replaced. @throws Error if the point precedes no expression. */
+/**
+ * Returns the source with the operand at a mutation point replaced.
+ * @throws Error if the point precedes no expression.
+ */
 export function replaceAtPoint(source: string, name: string, replacement: string): string {
   const mark = [...source.matchAll(POINT_COMMENT)].find((match) => match[1] === name);
   const start = (mark?.index ?? 0) + (mark?.[0].length ?? 0);

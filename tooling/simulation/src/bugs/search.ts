@@ -119,7 +119,10 @@ export class BugSearch {
   }
 }
 
-/** Returns the problems of the requested seeds. @throws Error if their process crashes or times out. */
+/**
+ * Returns the problems of the requested seeds.
+ * @throws Error if their process crashes or times out.
+ */
 async function runSeeds(request: SearchRequest): Promise<readonly SeedProblem[]> {
   const child = fork(join(import.meta.dirname, 'search-process.ts'), [JSON.stringify(request)], {
     execArgv: ['--no-warnings', '--min-semi-space-size=64', '--max-semi-space-size=64'],

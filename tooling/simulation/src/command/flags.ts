@@ -33,7 +33,10 @@ export function defineCommand<Flags>(
   };
 }
 
-/** Parses flags, ignoring the `--` that a package manager may pass on. @throws TypeError for an unknown flag. */
+/**
+ * Parses flags, ignoring the `--` that a package manager may pass on.
+ * @throws TypeError for an unknown flag.
+ */
 export function parseValues<Options extends ParseArgsOptionsConfig>(
   args: readonly string[],
   options: Options,

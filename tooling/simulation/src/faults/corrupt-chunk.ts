@@ -37,7 +37,10 @@ interface BitLocation {
   readonly mask: number;
 }
 
-/** Picks some bits in one of the pack files. @param where the relative position, from 0 to 1. */
+/**
+ * Picks some bits in one of the pack files.
+ * @param where the relative position, from 0 to 1.
+ */
 export function pickPackBits(disk: SimDisk, where: number): readonly BitLocation[] {
   const packs = listPackFiles(disk);
   const path = packs[Math.floor(where * packs.length)];
@@ -73,7 +76,10 @@ export function pickChunkBits(disk: SimDisk, name: ChunkName, bit: number): read
   });
 }
 
-/** Flips the given bits in a node's checkpoints. @returns false if there are none. */
+/**
+ * Flips the given bits in a node's checkpoints.
+ * @returns false if there are none.
+ */
 export function flipBits(member: Member, bits: readonly BitLocation[]): boolean {
   for (const { path, offset, mask } of bits) member.sim.disk.corrupt(path, offset, mask);
   return bits.length > 0;

@@ -5,7 +5,10 @@ const SECTOR_BYTES = 512;
 /** Matches the path of a log segment. */
 export const SEGMENT_PATTERN = /\/?wal-\d+\.log$/;
 
-/** Picks a log segment or one of the other files. @param where the relative position in the list, from 0 to 1. */
+/**
+ * Picks a log segment or one of the other files.
+ * @param where the relative position in the list, from 0 to 1.
+ */
 export function pickFile(disk: SimDisk, where: number, isOfLog: boolean): string | undefined {
   const paths = disk.paths().filter((path) => path.endsWith('.log') === isOfLog);
   return paths[Math.floor(where * paths.length)];

@@ -27,8 +27,8 @@ export const faultyPeer: Fault = {
 };
 
 /**
- * Makes the node's sync providers send false responses. @returns a function that ends the fault, or null if the node is not
- * participating.
+ * Makes the node's sync providers send false responses.
+ * @returns a function that ends the fault, or null if the node is not participating.
  */
 export function falsifyResponses(world: World, { id, live }: Member, lie: Lie): (() => void) | null {
   const found = world.faultyProviders.get(id);

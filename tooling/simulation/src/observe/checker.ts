@@ -84,9 +84,15 @@ export interface Checker {
   dropping?(node: string, anchor: Cursor): void;
   /** A state machine's state was restored from a checkpoint, or from the empty view if `isInitial` is true. */
   restored?(node: string, values: Iterable<[string, string]>, trail: HistoryDigest, isInitial: boolean): void;
-  /** Called periodically for each running node. @param has returns whether its store has a chunk. */
+  /**
+   * Called periodically for each running node.
+   * @param has returns whether its store has a chunk.
+   */
   chunksPolled?(node: string, has: (chunk: ChunkName) => boolean): void;
-  /** Called periodically with a running node's status. @param ready null if its readiness is not tracked. */
+  /**
+   * Called periodically with a running node's status.
+   * @param ready null if its readiness is not tracked.
+   */
   statusPolled?(node: string, status: GroupStatus, sound: HealthySince, ready: boolean | null): void;
   /** A node whose readiness is tracked has just come online. */
   online?(node: string, status: GroupStatus): void;
@@ -103,7 +109,10 @@ export interface Checker {
   /** A node revealed that it considers everything through this index committed. */
   commitSeen?(node: string, index: number): void;
   applied?(node: string, at: AppliedAt, command: KvCommand, result: KvResult): void;
-  /** A state machine reached a poison command, and either fails on it or applies it. @param last the last entry of its batch. */
+  /**
+   * A state machine reached a poison command, and either fails on it or applies it.
+   * @param last the last entry of its batch.
+   */
   poisonReached?(node: string, last: Position): void;
   /**
    * A state machine is applying the command at this index. The `applied` hook follows once it is known that all nodes apply this

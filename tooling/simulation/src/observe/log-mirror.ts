@@ -114,7 +114,10 @@ export class LogMirror {
     return this.terms[index] === term;
   }
 
-  /** Records a submitted log reset. @param now the log as the store reports it. */
+  /**
+   * Records a submitted log reset.
+   * @param now the log as the store reports it.
+   */
   reset(now: StoredLog): void {
     this.#adoptStoredLog(now);
     if (!this.checkpointEntries.some(({ index }) => index === now.base.index))

@@ -204,7 +204,10 @@ export class Oracle {
     mirror.base = { index: through, term: mirror.terms[through] ?? 0 } as Cursor;
   }
 
-  /** Records that a node resets its log to start after this entry. @param now the log as the store reports it. */
+  /**
+   * Records that a node resets its log to start after this entry.
+   * @param now the log as the store reports it.
+   */
   resetting(node: string, to: Cursor, now: StoredLog): void {
     const mirror = this.mirror(node);
     const reset = { to, hadEntry: mirror.has(to), before: mirror.last, after: now.last };

@@ -64,7 +64,10 @@ export class Skips {
     return this.#failureKeys.size;
   }
 
-  /** Records entries written to any log. @returns the skip entries among them. */
+  /**
+   * Records entries written to any log.
+   * @returns the skip entries among them.
+   */
   wrote(entries: readonly Entry[]): readonly SkipAt[] {
     const skips: SkipAt[] = [];
     for (const written of entries) {
@@ -150,7 +153,10 @@ export class Skips {
     this.#pendingPoison.get(node)?.rest.push(what);
   }
 
-  /** Records that a client relies on this entry. @returns the deferred events of the nodes that applied it. */
+  /**
+   * Records that a client relies on this entry.
+   * @returns the deferred events of the nodes that applied it.
+   */
   reliedOn(entry: Position): readonly (() => void)[] {
     this.#reliedOnEntries.set(positionKey(entry), entry);
     const found = [...this.#pendingPoison].filter(([, held]) => isSamePosition(held.entry, entry));

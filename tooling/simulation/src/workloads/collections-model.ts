@@ -22,7 +22,10 @@ export class CollectionsModel {
   readonly #streams = new StreamsModel();
   readonly #strings = new Map<string, string>();
 
-  /** Applies a command and compares the resulting contents. @returns a description of the mismatch, or null. */
+  /**
+   * Applies a command and compares the resulting contents.
+   * @returns a description of the mismatch, or null.
+   */
   applyAndCheck(command: KvCommand, result: KvResult, time: number): string | null {
     if (command.op !== 'transaction' || result.kind !== 'results') return `${command.op} gave ${result.kind}`;
     const [change, look] = command.steps;

@@ -51,7 +51,10 @@ export class DirectoryCopy {
     return { log, checkpoints: stores.checkpoints as SnapshotStore };
   }
 
-  /** Starts the node. @returns the startup error, or null. */
+  /**
+   * Starts the node.
+   * @returns the startup error, or null.
+   */
   async start(): Promise<SmaltiError | null> {
     await toPromise((done) => (this.#log as GroupLog).close(done));
     const transport = memoryHub(this.#ports).transport(this.#original.address);
@@ -68,7 +71,10 @@ export class DirectoryCopy {
     return null;
   }
 
-  /** Waits until the node has applied `index`. @returns false if it does not. */
+  /**
+   * Waits until the node has applied `index`.
+   * @returns false if it does not.
+   */
   async waitForApplied(index: number): Promise<boolean> {
     for (let i = 0; i < MAX_POLLS; i++) {
       if ((this.#group?.status().applied.index ?? 0) >= index) return true;

@@ -86,7 +86,10 @@ export class FaultBudget {
     return this.#fits(null, nodes);
   }
 
-  /** Records that these nodes are about to stop voting. @returns a function to call once the outcome is known. */
+  /**
+   * Records that these nodes are about to stop voting.
+   * @returns a function to call once the outcome is known.
+   */
   leave(nodes: readonly string[]): () => void {
     for (const node of nodes) this.#leavingVoters.set(node, (this.#leavingVoters.get(node) ?? 0) + 1);
     return () => {

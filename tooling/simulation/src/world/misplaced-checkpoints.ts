@@ -179,8 +179,8 @@ export const MISPLACEMENTS: Readonly<Record<string, Misplacement>> = {
 };
 
 /**
- * Replaces the newest checkpoint. @returns false if there is no checkpoint, or the log has no position of the kind that the replacement
- * needs.
+ * Replaces the newest checkpoint.
+ * @returns false if there is no checkpoint, or the log has no position of the kind that the replacement needs.
  */
 export async function replaceCheckpoint(
   { log, checkpoints }: CopiedStores,
@@ -211,7 +211,10 @@ export async function replaceCheckpoint(
   return true;
 }
 
-/** Appends checkpoint records unknown to this release, and the outcome of a nonexistent checkpoint. @returns the end of the log. */
+/**
+ * Appends checkpoint records unknown to this release, and the outcome of a nonexistent checkpoint.
+ * @returns the end of the log.
+ */
 export async function appendFutureRecords({ log, checkpoints }: CopiedStores): Promise<number> {
   const newest = checkpoints.manifests().findLast(({ agreed }) => agreed);
   const { index, term } = log.last;

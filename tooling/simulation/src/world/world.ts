@@ -254,7 +254,10 @@ export class World {
     this.copies.push(new LiveCopy(this, member, this.copies.length + 1));
   }
 
-  /** Recovers a new cluster from this node's data. @returns the contents of the new cluster's state machine. */
+  /**
+   * Recovers a new cluster from this node's data.
+   * @returns the contents of the new cluster's state machine.
+   */
   async recoverFrom(member: Member): Promise<readonly [string, string][]> {
     this.starting += 1;
     try {

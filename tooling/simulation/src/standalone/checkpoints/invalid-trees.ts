@@ -192,7 +192,10 @@ export const INVALID_TREES: Readonly<Record<string, (builder: ChunkWriter) => In
   },
 };
 
-/** Stores a checkpoint with the given kind of invalid Merkle tree in the chunk store. @returns the checkpoint's root hash and its defect. */
+/**
+ * Stores a checkpoint with the given kind of invalid Merkle tree in the chunk store.
+ * @returns the checkpoint's root hash and its defect.
+ */
 export function storeInvalidTree(
   make: (builder: ChunkWriter) => InvalidTree,
   header: CheckpointHeader,
