@@ -23,6 +23,9 @@ export interface Requirement {
 const DEFAULT_REQUIREMENTS = {
   linux: { what: 'Linux', isMet: () => process.platform === 'linux' },
   redisServer: programRequirement('redis-server', 'redis-server'),
+} satisfies Record<string, Requirement>;
+
+const THOROUGH_REQUIREMENTS = {
   redisTools: {
     what: 'redis-cli and redis-benchmark',
     debian: 'redis-tools',
@@ -36,9 +39,6 @@ const DEFAULT_REQUIREMENTS = {
   chromium: { what: 'Chromium', debian: 'chromium', isMet: () => chromiumPath() !== undefined },
   // Version 4.18 refuses writes for its first 15 seconds.
   seaweedfs: { what: 'SeaweedFS', conda: 'seaweedfs=4.09', isMet: () => weedPath() !== undefined },
-} satisfies Record<string, Requirement>;
-
-const THOROUGH_REQUIREMENTS = {
   dnsmasq: { what: 'dnsmasq', debian: 'dnsmasq-base', isMet: () => dnsmasqPath() !== undefined },
   nginx: { what: 'nginx', debian: 'nginx', isMet: () => nginxPath() !== undefined },
   faketime: { what: 'libfaketime', debian: 'libfaketime', isMet: () => faketimePath() !== undefined },

@@ -4,7 +4,6 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freeAddresses } from '@smalti/config/free-port';
-import { THOROUGH } from '@smalti/config/thorough';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { connectSmalti } from '../src/client.ts';
 
@@ -17,11 +16,8 @@ process.send(smalti.servers.http);
 `;
 /** This is more than a client keeps in flight, so some writes are pending when the first one completes. */
 const WRITES = 1_200;
-/**
- * A thorough run uses a short lock TTL, so that the test outlasts the lock's first lease. Other runs use a long TTL, because on a busy
- * host an election can take longer than a short lease.
- */
-const LOCK_TTL_MS = THOROUGH ? 10_000 : 120_000;
+/** The TTL is short, so that the test outlasts the first lease of the lock. */
+const LOCK_TTL_MS = 10_000;
 
 it('a client keeps its writes, its lock and its watch when the leader is killed', {
   timeout: 120_000,
@@ -77,7 +73,7 @@ it('a client keeps its writes, its lock and its watch when the leader is killed'
   for await (const change of changes) if (seen.push(change) === WRITES || change.type === 'lagged') break;
   expect(seen).toMatchObject(expected);
 
-  const leaseLeftMs = THOROUGH ? acquiredAt + LOCK_TTL_MS - performance.now() : 0;
+  const leaseLeftMs = acquiredAt + LOCK_TTL_MS - performance.now();
   const timeoutMs = Math.ceil(Math.max(0, leaseLeftMs)) + 500;
   await expect(rival.lock('lock').acquire({ timeoutMs })).rejects.toMatchObject({ code: 'TIMEOUT' });
   expect(held.signal.aborted).toBe(false);

@@ -6,7 +6,6 @@ import { connect } from 'node:tls';
 import { promisify } from 'node:util';
 import { FIRST, SECOND } from '@smalti/config/certificates';
 import { needs } from '@smalti/config/requirements';
-import { THOROUGH } from '@smalti/config/thorough';
 import { until } from '@smalti/config/until';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
@@ -127,7 +126,7 @@ describe('a node with TLS and a password', () => {
   });
 });
 
-describe.runIf(THOROUGH)('a group that enables TLS', () => {
+describe('a group that enables TLS', () => {
   it('keeps running while its nodes change one by one', {
     timeout: 120_000,
   }, async () => {

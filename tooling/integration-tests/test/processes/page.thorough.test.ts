@@ -2,7 +2,6 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { needs } from '@smalti/config/requirements';
 import { RespClient } from '@smalti/config/resp-client';
-import { THOROUGH } from '@smalti/config/thorough';
 import { until } from '@smalti/config/until';
 import { afterAll, describe, expect, it } from 'vitest';
 import { axeViolations, TestBrowser } from '../../processes/browser.ts';
@@ -57,7 +56,7 @@ describe('the dashboard of a node', needs('chromium'), () => {
       .waitFor();
     expect(await axeViolations(page)).toEqual([]);
     await editValues(dashboard, place.http(1));
-    if (THOROUGH) await underLoad(dashboard);
+    await underLoad(dashboard);
 
     await injectFault(dashboard, 'Kill', victim);
     await dashboard.waitForText(`${victim} is down; the cluster is still available`);
@@ -73,7 +72,7 @@ describe('the dashboard of a node', needs('chromium'), () => {
     await pauseForScreenshots(page, 1_500);
     await saveScreenshot(page, 'catches-up');
     // Stop the writes: they take priority over state sync, and would slow the node that is catching up.
-    if (THOROUGH) await dashboard.press('Stop writing');
+    await dashboard.press('Stop writing');
     await until('it has caught up', async () => (await bar.getAttribute('value')) === '1');
     await dashboard
       .node(victim)
@@ -81,7 +80,7 @@ describe('the dashboard of a node', needs('chromium'), () => {
       .waitFor();
     await saveScreenshot(page, 'caught-up');
     await dashboard.waitForText('All 3 nodes are healthy');
-    if (THOROUGH) await everythingElse(dashboard, browser, place, token);
+    await everythingElse(dashboard, browser, place, token);
     expect(browser.pageErrors).toEqual([]);
   });
 });

@@ -1,13 +1,9 @@
 import { logStoreSuite, registerCases } from '@smalti/compliance';
 import { childProcessLogStore } from '@smalti/compliance/child-process';
-import { THOROUGH } from '@smalti/config/thorough';
 import { describe, it } from 'vitest';
 
 const killed = childProcessLogStore({ program: new URL('./wal-process.ts', import.meta.url) });
 // Run only the cases that need a real process: kills during writes, and locking. Simulations cover the rest with many seeds.
-const ids = ['reopen', 'crash-anywhere', 'lock'].map((id) => `log-store/${id}`);
-const cases = logStoreSuite(killed, { seeds: 1 }).filter(({ id, requires }) =>
-  THOROUGH ? requires.length > 0 : ids.includes(id),
-);
+const cases = logStoreSuite(killed, { seeds: 1 }).filter(({ requires }) => requires.length > 0);
 
 registerCases({ describe, it }, 'the log store suite, on a real disk, killed', cases);
