@@ -106,8 +106,7 @@ describe('the state sync suite', () => {
     ],
   ];
   // Most of these cases run until their time limit, which takes seconds.
-  const shown = faulty.filter(([name]) => THOROUGH || name === 'a throw in createSession');
-  it.each(shown)('shows %s as the cause of a failure', async (_, changed, cause) => {
+  it.runIf(THOROUGH).each(faulty)('shows %s as the cause of a failure', async (_, changed, cause) => {
     const create = () => ({ ...plainStrategy(), ...changed });
     const why = await failure({ ...plainFactory(), create }, 'gap');
     expect(why).toMatch(cause);

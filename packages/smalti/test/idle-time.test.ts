@@ -1,4 +1,4 @@
-import { THOROUGH } from '@smalti/config/thorough';
+import { often, THOROUGH } from '@smalti/config/thorough';
 import { SimRandom } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { defineMachine, jsonCodec, mapOf, type NodeMachine, type Smalti } from '../src/index.ts';
@@ -19,25 +19,30 @@ async function start(options: TestClusterOptions = {}) {
   return { cluster, warnings, term, [Symbol.asyncDispose]: () => cluster.close() };
 }
 
+const DAILY_RUNS = often(4, 31);
+
 /** Each of these tests would simulate heartbeats for many minutes of real time if no time were skipped. */
 describe('a long advance', () => {
   it.each([
-    ['0 3 31 * *', [30]],
-    ['0 3 * * *', Array.from({ length: 31 }, (_, day) => day)],
-  ])('runs the schedule %s on time and once, without an election or a warning', async (expression, days) => {
-    await using test = await start();
-    const { cluster } = test;
-    const [runs, term] = [[] as number[], test.term()];
-    for (const node of cluster.nodes)
-      void node.schedule('report', expression, () => void runs.push(cluster.now));
-    const began = cluster.now;
-    await cluster.advance(31 * DAY);
-    expect(cluster.now - began).toBeCloseTo(31 * DAY, 0);
-    expect(runs.map((at) => Math.round(at / 200) * 200)).toEqual(
-      days.map((day) => Date.UTC(2031, 0, 1 + day, 3)),
-    );
-    expect([test.term(), test.warnings]).toEqual([term, []]);
-  });
+    ['0 3 31 * *', 31, [30]],
+    ['0 3 * * *', DAILY_RUNS, Array.from({ length: DAILY_RUNS }, (_, day) => day)],
+  ])(
+    'runs the schedule %s on time and once, without an election or a warning',
+    async (expression, length, days) => {
+      await using test = await start();
+      const { cluster } = test;
+      const [runs, term] = [[] as number[], test.term()];
+      for (const node of cluster.nodes)
+        void node.schedule('report', expression, () => void runs.push(cluster.now));
+      const began = cluster.now;
+      await cluster.advance(length * DAY);
+      expect(cluster.now - began).toBeCloseTo(length * DAY, 0);
+      expect(runs.map((at) => Math.round(at / 200) * 200)).toEqual(
+        days.map((day) => Date.UTC(2031, 0, 1 + day, 3)),
+      );
+      expect([test.term(), test.warnings]).toEqual([term, []]);
+    },
+  );
 
   it.each(['nodes', 'clients'])('keeps the locks, the jobs and the waiters of %s', async (kind) => {
     await using test = await start();

@@ -1,3 +1,4 @@
+import { THOROUGH } from '@smalti/config/thorough';
 import { makeLog, TIMING } from '@smalti/sync-harness';
 import { describe, expect, it } from 'vitest';
 import { checkpointAt } from './checkpoint-at.ts';
@@ -40,7 +41,7 @@ const FAULTS: Readonly<Record<string, (provider: Provider) => void>> = {
 };
 
 describe.each(Object.keys(FAULTS))('with a provider that is %s', (fault) => {
-  it.each([10, 50, 90])(
+  it.each(THOROUGH ? [10, 50, 90] : [50])(
     'H24: at %i percent, the others finish soon, and little is fetched twice',
     (percent) => {
       const { harness, a } = threeProviders();

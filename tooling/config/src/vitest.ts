@@ -80,6 +80,12 @@ const env = isBuilt
 
 const ownFile = (name: string) => join(import.meta.dirname, name);
 
+/** A run on the build never watches for edits, so Vitest needs no graph of the modules. */
+const quickImports = isBuilt ? [ownFile('quick-imports.ts')] : [];
+
+/** No test mocks anything that these large packages import, so Node.js loads their builds even where Vite loads the test. */
+const NEVER_MOCKED = /\/packages\/(core|wire|raft|keyspace|collections|machine|simulator)\/dist\//;
+
 /** Returns the setup file that seeds fast-check, if the package in `folder` uses that library. */
 function seedingFiles(folder: string): string[] {
   return existsSync(join(folder, 'node_modules/fast-check')) ? [ownFile('seeded.ts')] : [];
@@ -107,9 +113,9 @@ export function testsWith({
   const setupFiles = [ownFile('strict-patterns.ts'), ...seedingFiles('.'), ...setup];
   const byVite = { ...defaultSettings, env, setupFiles, include, exclude };
   if (hasReplacedSources) return { ...resolveConfig, test: { ...byVite, reporters } };
-  const native = { ...byVite, ...nativeLoading };
+  const native = { ...byVite, ...nativeLoading, setupFiles: [...quickImports, ...setupFiles] };
   const apart = [
-    { ...byVite, name: 'mocking', include: mocking },
+    { ...byVite, name: 'mocking', include: mocking, server: { deps: { external: [NEVER_MOCKED] } } },
     { ...native, name: 'measuring', include: measuring, isolate: true },
     { ...native, name: 'built', include: isBuilt ? [] : built, env: {}, globalSetup: ownFile('build.ts') },
   ].filter((project) => project.include.length > 0);

@@ -5,7 +5,7 @@ import { runFault, type Victim } from '../src/fault-matrix/run.ts';
 import { MAX_FAILOVER_MS } from '../src/fault-matrix/slowness.ts';
 
 /*
- * Each test runs whole nodes under a light load, and inflicts one fault on them for 15 virtual minutes. One client starts on a victim, and a
+ * Each test runs whole nodes under a light load, and inflicts one fault on them for `FAULT_MS`. One client starts on a victim, and a
  * bystander on another node. Unpaged nodes run the keyspace, where the first client also holds a lock with the default TTL, and a watch.
  */
 

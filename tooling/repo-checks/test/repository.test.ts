@@ -2,7 +2,7 @@
 
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { THOROUGH } from '@smalti/config/thorough';
+import { oneIn, THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { checks } from '../src/all.ts';
 import { checkConsumer } from '../src/consumers.ts';
@@ -51,7 +51,7 @@ describe('this repository', () => {
     expect(checkExamples(examples).map(format)).toEqual([]);
   });
 
-  it.each(['DOM', 'Node.js'] as const)(
+  it.each(oneIn(2, ['DOM', 'Node.js'] as const))(
     'compiles for consumers, including declarations, with the types of %s',
     { timeout: 60_000 },
     (host) => {

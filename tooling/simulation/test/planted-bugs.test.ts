@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { THOROUGH } from '@smalti/config/thorough';
+import { oneIn, THOROUGH } from '@smalti/config/thorough';
 import { parseSync } from 'oxc-parser';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type ListedBug, loadBugs, loadList } from '../src/bugs/catalogue.ts';
@@ -87,14 +87,16 @@ describe('sim:bugs', () => {
     });
   });
 
-  it.each([
-    ['harmless', 'seeds 1 to 3 do not show'],
-    ['other-symptom', 'seed 2 has another problem'],
-    ['failing-control', 'seed 3 fails without the bug'],
-    ['load-error', 'the search crashed with exit code 1'],
-    ['renamed-variable', 'the change uses an unknown name'],
-    ['renamed-method', 'the change uses an unknown name'],
-  ])('does not count %s as found', async (id, why) => {
+  it.each(
+    oneIn(3, [
+      ['harmless', 'seeds 1 to 3 do not show'],
+      ['other-symptom', 'seed 2 has another problem'],
+      ['failing-control', 'seed 3 fails without the bug'],
+      ['load-error', 'the search crashed with exit code 1'],
+      ['renamed-variable', 'the change uses an unknown name'],
+      ['renamed-method', 'the change uses an unknown name'],
+    ] as const),
+  )('does not count %s as found', async (id, why) => {
     const { code, text } = await run(SAMPLES, id);
     expect(text).toContain(why);
     expect(text).toMatch(/\n0 of 1 planted bugs were found$/);

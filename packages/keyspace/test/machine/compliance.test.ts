@@ -1,4 +1,5 @@
 import { registerCases, type StateMachineFactory, stateMachineSuite } from '@smalti/compliance';
+import { often } from '@smalti/config/thorough';
 import { describe, it } from 'vitest';
 import {
   type KvCommand,
@@ -141,12 +142,15 @@ function step(random: Random): Exclude<KvQuery, { op: 'scan' }> {
   ]);
 }
 
-const cases = stateMachineSuite({
-  abilities: ['rejects', 'time', 'snapshot', 'versions'],
-  create: () => new KvMachine(),
-  // The output of the real version 1 code is checked separately, against a sample of its bytes.
-  older: { create: () => Object.assign(new KvMachine(), { version: 1 }), command: oldCommand },
-  command,
-  query,
-});
+const cases = stateMachineSuite(
+  {
+    abilities: ['rejects', 'time', 'snapshot', 'versions'],
+    create: () => new KvMachine(),
+    // The output of the real version 1 code is checked separately, against a sample of its bytes.
+    older: { create: () => Object.assign(new KvMachine(), { version: 1 }), command: oldCommand },
+    command,
+    query,
+  },
+  { seeds: often(3, 10) },
+);
 registerCases({ describe, it }, 'the key-value machine', cases);

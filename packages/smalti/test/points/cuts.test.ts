@@ -56,7 +56,8 @@ async function run(rig: Rig, scenario: Scenario, cuts: Cuts) {
 /** Returns the ways to end a connection at one frame. */
 function cutsAt(frame: number, isFromClient: boolean, { also = [] }: Scenario): Cuts[] {
   const tries = (variant: (typeof also)[number]): boolean => THOROUGH || also.includes(variant);
-  const endings: Ending[] = ['lost', 'delivered'];
+  // A cut after a node's frame is much like the loss of the next frame.
+  const endings: Ending[] = THOROUGH || isFromClient ? ['lost', 'delivered'] : ['lost'];
   if (isFromClient && tries('late')) endings.push('late');
   if (tries('drained')) endings.push('drained');
   // A second cut ends the next connection too, at one of the frames with which the client recovers.

@@ -72,8 +72,10 @@ export class Fleet extends WholeCluster<number, void, number, LedgerMachine> {
 
   /** The status of the leader, or else of the running replica with the longest log. */
   get leaderStatus(): GroupStatus {
+    const { leader } = this;
+    if (leader !== null) return leader.group.status();
     const all = this.running.map(({ group }) => group.status()).sort((a, b) => b.log.last - a.log.last);
-    return this.leader?.group.status() ?? (all[0] as GroupStatus);
+    return all[0] as GroupStatus;
   }
 
   get voters(): string[] {

@@ -1,8 +1,9 @@
+import { often } from '@smalti/config/thorough';
 import type { DiskOperationKind, SimDisk, Simulation } from '@smalti/simulator';
 import type { DiskNode, StoreName } from './disk-node.ts';
 import { MAX_SYNC_MS, MAX_TURN_MS, slowSyncs, slowTurns } from './slowness.ts';
 
-export const FAULT_MS = 15 * 60_000;
+export const FAULT_MS = often(5, 15) * 60_000;
 
 interface Target {
   readonly sim: Simulation;

@@ -1,4 +1,4 @@
-/* Runs every test of `@smalti/collections` again, with a client and its endpoint between the typed API and the member. */
+/* Runs the tests of `@smalti/collections` again, with a client and its endpoint between the typed API and the member. */
 
 import { readdirSync } from 'node:fs';
 import { Collections } from '@smalti/collections';
@@ -19,8 +19,11 @@ Object.assign(backend, {
   microtaskTurns: MICROTASK_TURNS,
 });
 
-/** The leak test takes several times as long on a client. */
-const isSlow = (file: string) => /(leaks|thorough)\.test\.ts$/.test(file);
+/** These tests make thousands of the calls that other files cover too. The default run has them only on a member. */
+const isSlow = (file: string) =>
+  /(leaks|changes|change-chains|corrections|runs|contention|fairness|expiry|parked-steps|thorough)\.test\.ts$/.test(
+    file,
+  );
 const files = readdirSync(SUITE, { recursive: true, encoding: 'utf8' }).filter(
   (file) => file.endsWith('.test.ts') && (THOROUGH || !isSlow(file)),
 );
