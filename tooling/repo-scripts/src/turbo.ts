@@ -85,8 +85,9 @@ export function runAsync(
     cwd: options.cwd ?? root,
     env: { ...process.env, ...options.env },
     stdio: ['ignore', 'pipe', 'pipe'],
-    timeout: options.timeoutMs,
   });
+  // The `timeout` of `spawn` would keep this process alive after a program that cannot start.
+  if (options.timeoutMs !== undefined) setTimeout(() => child.kill(), options.timeoutMs).unref();
   let output = '';
   const streams = [child.stdout, child.stderr];
   for (const stream of streams) {
