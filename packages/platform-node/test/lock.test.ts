@@ -1,9 +1,10 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { Server, Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { DiskError, DiskLock } from '@smalti/core';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { findHolder, openDisk } from '../src/index.ts';
 
 let folder: string;
@@ -137,4 +138,21 @@ it('can be inspected without acquiring it', async () => {
   // A holder on another machine may or may not still be running.
   writeFileSync(join(folder, 'lock'), 'process 7 on another-machine\n');
   expect(await findHolder(folder, 'lock')).toEqual({ name: 'process 7 on another-machine', isSeen: false });
+});
+
+it('names the cause if this process may not use Unix sockets', async () => {
+  function refuse<T extends Server | Socket>(this: T): T {
+    process.nextTick(() =>
+      this.emit('error', Object.assign(new Error('injected'), { code: 'EAFNOSUPPORT' })),
+    );
+    return this;
+  }
+  vi.spyOn(Server.prototype, 'listen').mockImplementation(refuse<Server>);
+  vi.spyOn(Socket.prototype, 'connect').mockImplementation(refuse<Socket>);
+  onTestFinished(() => void vi.restoreAllMocks());
+  await expect(lock()).rejects.toThrow('Unix sockets');
+  expect(await findHolder(folder, 'lock')).toEqual({
+    name: expect.stringContaining('Unix sockets'),
+    isSeen: true,
+  });
 });

@@ -52,6 +52,9 @@ const READ_ONLY_GC_GRACE_MS = 86_400_000;
 /** A tool scans every pack, so that it reports each damaged batch, and uses an intact earlier copy of a damaged chunk. */
 const READ_ONLY_CHUNK_OPTIONS = { graceMs: READ_ONLY_GC_GRACE_MS, verifyAtOpen: true };
 
+/** A `full` error with another cause is a passing lack of resources, such as file descriptors. */
+const NO_SPACE_ERROR_CODES: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT']);
+
 /** How a tool opens a directory without changing it. The built-in stores get a read-only disk, and plugins normally get a {@link StoreCopy}. */
 export interface ReadOnlyAccess {
   /** With `shared`, a node may be using the directory. */
@@ -126,7 +129,7 @@ export class DirectoryStores {
     const store = await this.#open<LogStoreContext, LogStore>('logStore', factory, context, recorded);
     await closeOnError(store, async () => {
       if (!isBuiltIn && !isCopied && this.#access?.readOnly !== 'shared')
-        await this.#lockForPlugin(place.disk, directory);
+        await this.#lockForPlugin(place.disk, directory, platform);
       if (recorded?.durable && recorded.incarnation !== store.identity.incarnation)
         throw logMismatchError(directory, store, isCopied);
       accept(store.groups);
@@ -276,11 +279,23 @@ export class DirectoryStores {
   }
 
   /** Locks the directory of a log store plugin. If the lock is already held, that store has taken it. */
-  async #lockForPlugin(disk: Disk, directory: string): Promise<void> {
+  async #lockForPlugin(disk: Disk, directory: string, { logger }: Platform): Promise<void> {
     const error = await this.#holdLock(disk);
-    if (error?.code !== 'io' || this.#access !== undefined) return;
-    const message = `${directory} cannot be locked (${error.message}); check the disk`;
-    throw new SmaltiError('STORAGE_FAILED', message, { cause: error, details: { directory } });
+    if (error === null || error.code === 'locked' || this.#access !== undefined) return;
+    const problem = `${directory} cannot be locked (${error.message})`;
+    const facts = { cause: error, details: { directory } };
+    if (error.code === 'io') throw new SmaltiError('STORAGE_FAILED', `${problem}; check the disk`, facts);
+    if (error.code === 'full' && !NO_SPACE_ERROR_CODES.has(Object(error.cause).code))
+      throw new SmaltiError('STORAGE_FULL', `${problem}; check the limits on open files and memory`, {
+        ...facts,
+        retryable: true,
+      });
+    // The plugin may keep its log elsewhere, so the node can work although it cannot write the lock's files.
+    logger.warn(
+      `${problem}, so this node runs without the lock: make sure that no other process opens the directory. ` +
+        'Check its permissions and free space, then restart the node',
+      { directory },
+    );
   }
 
   /** Keeps nodes out of the directory while a plugin reads its copy. A directory on a read-only mount cannot be locked, and needs no lock. */

@@ -57,7 +57,13 @@ export interface LockHolder {
 export async function findHolder(folder: string, name: string): Promise<LockHolder | null> {
   const found = await stat(folder, { bigint: true });
   const note = await readHolder(folder, name);
-  if (await isSocketHeld(found, name)) return { name: note || UNKNOWN_HOLDER, isSeen: true };
+  const holder = note || UNKNOWN_HOLDER;
+  try {
+    if (await isSocketHeld(found, name)) return { name: holder, isSeen: true };
+  } catch (error) {
+    // A lock that cannot be checked counts as held.
+    return { name: `${holder} (assumed, because ${(error as Error).message})`, isSeen: true };
+  }
   const [, host] = /^process \d+ on (.+)$/.exec(note) ?? [];
   return host === undefined || host === hostname() ? null : { name: note, isSeen: false };
 }

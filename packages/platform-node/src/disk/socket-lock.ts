@@ -21,6 +21,9 @@ const PROBE_TIMEOUT_MS = 1000;
 /** The socket path limit of macOS and the BSDs. A longer path is rejected, or truncated so that different locks collide. */
 const MAX_SOCKET_PATH_BYTES = 103;
 
+const NO_UNIX_SOCKETS =
+  'the lock needs Unix sockets, which this process may not use: allow AF_UNIX, for example in RestrictAddressFamilies of systemd';
+
 /** A lock that is held until it is released, or the process ends. */
 export interface SocketLock {
   release(): Promise<void>;
@@ -37,7 +40,11 @@ export async function lockSocket(folder: BigIntStats, name: string): Promise<Soc
   return server && { release: () => new Promise((resolve) => server.close(() => resolve())) };
 }
 
-/** Returns true if the lock `name` for a directory is held. The check does not affect the holder. */
+/**
+ * Returns true if the lock `name` for a directory is held. The check does not affect the holder.
+ *
+ * @throws if this process may not use Unix sockets.
+ */
 export async function isSocketHeld(folder: BigIntStats, name: string): Promise<boolean> {
   return await isListening(addressOf(folder, name));
 }
@@ -57,7 +64,7 @@ function listen(address: string): Promise<Server | null> {
   return new Promise((resolve, reject) => {
     server.once('error', (error: NodeJS.ErrnoException) => {
       if (error.code === 'EADDRINUSE') resolve(null);
-      else reject(error);
+      else reject(error.code === 'EAFNOSUPPORT' ? new Error(NO_UNIX_SOCKETS, { cause: error }) : error);
     });
     // Without `exclusive`, a node:cluster worker would share its siblings' socket.
     server.listen({ path: address, exclusive: true }, () => {
@@ -79,7 +86,7 @@ async function replaceStaleSocket(address: string): Promise<Server | null> {
 
 function isListening(address: string): Promise<boolean> {
   const socket = connect(address);
-  return new Promise((resolve) => {
+  return new Promise((resolve, reject) => {
     const answer = (alive: boolean): void => {
       socket.removeAllListeners();
       socket.on('error', () => {});
@@ -89,7 +96,8 @@ function isListening(address: string): Promise<boolean> {
     socket.setTimeout(PROBE_TIMEOUT_MS, () => answer(true));
     socket.once('connect', () => answer(true));
     socket.once('error', (error: NodeJS.ErrnoException) => {
-      answer(error.code !== 'ECONNREFUSED' && error.code !== 'ENOENT');
+      if (error.code === 'EAFNOSUPPORT') reject(new Error(NO_UNIX_SOCKETS, { cause: error }));
+      else answer(error.code !== 'ECONNREFUSED' && error.code !== 'ENOENT');
     });
   });
 }
