@@ -3,7 +3,7 @@ import { getEventListeners } from 'node:events';
 import { delayZeroTimers } from '@smalti/config/late-timers';
 import { Leaks } from '@smalti/config/leaks';
 import { THOROUGH } from '@smalti/config/thorough';
-import { type AnyStateMachine, silentLogger, toPeerId } from '@smalti/core';
+import { type AnyStateMachine, SmaltiError, silentLogger, toPeerId } from '@smalti/core';
 import { type MemberOptions, openMember } from '@smalti/node';
 import { SimRandom, Simulation } from '@smalti/simulator';
 import { MemorySnapshotStore, type MemoryStore, memoryStore } from '@smalti/storage-memory';
@@ -94,6 +94,8 @@ class Host {
   stores: { readonly log: MemoryStore; readonly checkpoints: MemorySnapshotStore } | undefined;
   isWorking = false;
   readonly #kind: Kind;
+  /** The stores whose close has not ended, each with its injected failure. */
+  readonly #openStores = new Map<string, SmaltiError | null>();
 
   constructor(kind: Kind) {
     this.#kind = kind;
@@ -110,7 +112,7 @@ class Host {
     this.isWorking = false;
   }
 
-  async open(signal?: AbortSignal): Promise<MemberApi & Pick<Smalti, 'group'>> {
+  async open(signal?: AbortSignal): Promise<MemberApi & Pick<Smalti, 'group' | 'failed'>> {
     const { ports } = this.sim.node('n1');
     const options = {
       ...this.#kind.options(this),
@@ -130,11 +132,30 @@ class Host {
             ...(checkpoints && { data: checkpoints.data }),
           }),
         };
-        for (const [name, store] of Object.entries(this.stores)) this.leaks.until(name, store, 'close');
+        for (const [name, store] of Object.entries(this.stores)) {
+          const close = store.close.bind(store);
+          this.#openStores.set(name, null);
+          // A group that has ended learns of a failure only from the store's close.
+          store.close = (done) =>
+            close((error) => {
+              const failure = this.#openStores.get(name);
+              this.#openStores.delete(name);
+              done(failure ?? error);
+            });
+          this.leaks.until(name, store, 'close');
+        }
         return this.stores;
       },
     });
     return createApi(member, options, silentLogger) as Smalti;
+  }
+
+  /** Makes a store fail. Returns false if it is not open. */
+  failStore(name: 'log' | 'checkpoints'): boolean {
+    if (!this.#openStores.has(name)) return false;
+    this.#openStores.set(name, new SmaltiError('STORAGE_FAILED', 'injected fault'));
+    this.stores?.[name].fail();
+    return true;
   }
 
   add(api: MemberApi, name: string): Promise<unknown> {
@@ -161,6 +182,13 @@ class Host {
     ).toEqual([]);
     await sim.runFor(2 * WORK_MS);
     expect(leaks.remaining, where).toEqual([]);
+  }
+
+  /** Resolves with the code of the error that stops the member now, or with `none`. */
+  failureOf({ failed }: Pick<Smalti, 'failed'>): Promise<string> {
+    return this.sim.complete(
+      Promise.race([failed.then(({ code }) => code), this.sleep().then(() => 'none')]),
+    );
   }
 
   countNames(opening: Promise<MemberApi>): Promise<unknown> {
@@ -202,11 +230,14 @@ describe.each(Object.entries(KINDS))('a member with %s', (name, kind) => {
             return expect(await host.countNames(opening)).toBe(used === null ? 0 : 2);
           }
           if (cause === 'signal') abort.abort();
-          else host.stores?.[cause].fail();
+          else host.failStore(cause);
           const result = await host.sim.complete(resultOf(opening), 2 * WORK_MS);
-          // A store reports its failure in a later event, by which time the start may have ended.
-          expect(result, where).toBeOneOf(cause === 'signal' ? ['ABORTED'] : ['STORAGE_FAILED', 'ok']);
-          if (result === 'ok') await host.sim.complete(resultOf((await opening).close()));
+          if (result === 'ok' && cause !== 'signal') {
+            // A store reports its failure in a later event, by which time the start may have ended.
+            const api = await opening;
+            expect(await host.failureOf(api), where).toBe('STORAGE_FAILED');
+            await host.sim.complete(resultOf(api.close()));
+          } else expect(result, where).toBe(cause === 'signal' ? 'ABORTED' : 'STORAGE_FAILED');
           expect(getEventListeners(abort.signal, 'abort'), where).toEqual([]);
           await host.expectNothingLeft(where);
           if (THOROUGH && used === null) expect(await host.countNames(host.open()), where).toBe(0);
@@ -230,8 +261,8 @@ describe.each(Object.entries(KINDS))('a member with %s', (name, kind) => {
         if (!(await host.runSteps(steps, Promise.all(closes)))) return expect(steps).toBeGreaterThan(1);
         writes.push(host.add(api, 'b'));
         const fails = event === 'log' || event === 'checkpoints';
-        if (fails) host.stores?.[event].fail();
-        else closes.push(api.close(event === 'timeout' ? { timeoutMs: 0 } : {}));
+        const mustFail = fails && host.failStore(event);
+        if (!fails) closes.push(api.close(event === 'timeout' ? { timeoutMs: 0 } : {}));
         const outcomes = Promise.all(
           writes.map((write) =>
             write.then(
@@ -243,9 +274,12 @@ describe.each(Object.entries(KINDS))('a member with %s', (name, kind) => {
 
         // Whichever close ends first, its caller may open the stores again.
         const result = await sim.complete(resultOf(Promise.race(closes)), 2_000);
-        expect(result, where).toBeOneOf(fails ? ['ok', 'STORAGE_FAILED'] : ['ok']);
         if (!fails && event !== 'timeout') expect(host.isWorking, where).toBe(false);
         await host.expectNothingLeft(where);
+        // Either the close or `failed` reports the failure of a store.
+        if (mustFail)
+          expect(result === 'ok' ? await host.failureOf(api) : result, where).toBe('STORAGE_FAILED');
+        else expect(result, where).toBe('ok');
         const [ended] = await sim.complete(Promise.all([outcomes, others, Promise.allSettled(closes)]), 0);
         if (!fails) expect(ended[0], where).toBe('applied');
         if (!THOROUGH && kind.startWork !== undefined) continue;

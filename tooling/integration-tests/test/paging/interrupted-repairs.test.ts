@@ -200,7 +200,9 @@ class Victim {
 }
 
 describe.each(Object.keys(SOURCES) as Source[])('a node that repairs its state from %s', (source) => {
-  it.each(seeds(source === 'its peers' ? [2, 3] : [1, 2, 3, 4], 100))(
+  const fixedSeeds = source === 'its peers' ? [2, 3] : [1, 2, 3, 4];
+
+  it.each(seeds(fixedSeeds, 100))(
     'recovers from read errors and new damage meanwhile, with seed %i',
     async (seed) => {
       const random = new SimRandom(`${source} ${seed}`);
@@ -212,8 +214,13 @@ describe.each(Object.keys(SOURCES) as Source[])('a node that repairs its state f
         () => Object.assign(victim, { intactReads: random.below(30), failingReads: random.pick([1, 1, 3]) }),
       ];
       let faultsLeft = 5;
+      let faultsDuringRepair = 0;
       victim.onStoreCall = () => {
-        if (faultsLeft > 0 && random.chance(0.15) && faultsLeft--) random.pick(faults)();
+        if (faultsLeft > 0 && random.chance(0.15)) {
+          faultsLeft--;
+          if (victim.isRepairing) faultsDuringRepair++;
+          random.pick(faults)();
+        }
         if (faultsLeft > 0 && random.chance(0.1)) victim.write(random.below(ROWS));
         if (faultsLeft > 0 && source === 'its peers' && random.chance(0.03)) victim.requestCheckpoint();
         if (random.chance(0.2)) void victim.read();
@@ -224,6 +231,8 @@ describe.each(Object.keys(SOURCES) as Source[])('a node that repairs its state f
         await victim.runFor(1_000);
       }
       faultsLeft = 0;
+      // A fresh seed may draw no fault during a repair.
+      if (fixedSeeds.includes(seed)) expect(faultsDuringRepair).toBeGreaterThan(0);
       await victim.expectRecovery();
     },
   );
@@ -252,6 +261,7 @@ it.each(
       victim.corrupt(leaves[1]);
       expect(await cluster.sim.complete(victim.read())).toBe(false);
       await cluster.sim.runFor(1_000);
+      expect(calls, 'the store calls of the repair').toBeGreaterThan(0);
       expect(
         leaves.filter((name) => cluster.store(id).getNow(name) === null),
         `call ${point}`,
@@ -272,10 +282,11 @@ it.each(VIEW_USES.filter((use) => (THOROUGH ? use !== 'declined' : use === 'inst
     for (let point = 0; victim.failingReads <= 0; point += often(1 + Math.floor(point / 3), 1)) {
       victim.corrupt(leaves[1]);
       const refused = victim.read();
-      await cluster.sim.runUntil(() => victim.isRepairing, 1_000);
+      expect(await cluster.sim.runUntil(() => victim.isRepairing, 1_000), `read ${point}`).toBe(true);
       Object.assign(victim, { intactReads: point, failingReads: 1 });
       await victim.runFor(1_000);
       expect([await refused, victim.isRepairing], `read ${point}`).toEqual([false, false]);
+      if (point === 0) expect(victim.failingReads, 'the first read must fail').toBeLessThanOrEqual(0);
       await cluster.add(0, 0);
     }
     victim.failingReads = 0;
