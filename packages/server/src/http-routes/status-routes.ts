@@ -103,15 +103,21 @@ interface NodeFacts {
   readonly disk: NonNullable<NodeService['disk']> | null;
   /** The time `until` which the certificate is valid, and whether TLS is `optional` for clients; null without TLS. */
   readonly tls: NonNullable<NodeService['tls']> | null;
-  /** This node's archive: its `location` and the name of its `history`, and on the leader the `index`, `logIndex` and `ageMs` of the last good backup, the last `error`, `warnings`, `layout`, `waitsFor` and `advice`; null without one. */
+  /** The [state of this node's archive](#the-archive-of-one-node). It is null if the node has no archive. */
   readonly archive: NonNullable<NodeService['archive']>['status'] | null;
   /** The [backups](#backups) of the whole cluster; null if no node has an archive. Only with `?backups=true`, because the node asks its peers. */
   readonly backups?: BackupReport | null;
   /** The `kind`, `name` and `version` of each plugin that this node uses. */
   readonly plugins: readonly PluginStatus[];
-  /** The hold on a service's tasks: the group time `since` which it is set, and `warnings` about members that may ignore it; null without one. */
+  /**
+   * Null unless a service's tasks are on hold, as after `smalti hold-tasks`. `since` is the group time at which the hold began. Each item
+   * of `warnings` names a member that may ignore the hold if it becomes the leader.
+   */
   readonly taskHold: TaskHold | null;
-  /** The logged lead of group time over calendar time, in milliseconds; null while unknown. A service logs one only with an archive or `repeat`. */
+  /**
+   * How many milliseconds group time is ahead of calendar time, as last recorded in the Raft log. It is null while this node knows no such
+   * record. A service records the difference only if it has an archive or a repeating task.
+   */
   readonly calendarLeadMs: number | null;
   /** `sha256` of the whole state at `index`, which is the same on all nodes. */
   readonly digest: Digest | null;
