@@ -28,6 +28,8 @@ const RARE_SERVICE_SEEDS = {
   'service-11': 'service outcome out-of-memory',
   'paged-service-35': 'fault missed-wake',
   'service-104': 'greedy small command with a large write',
+  // All of its clients still have the old definition after the upgrade.
+  'paged-service-211639225': 'fault greedy-caller',
 };
 const PROCESSES = 2;
 /** The situations that the faults must cause in every run, and in a thorough one. */

@@ -4,7 +4,7 @@ import type { TestNode } from 'smalti/internal';
 import type { App } from '../app.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Fault } from '../plan.ts';
-import { apiOf, identityOf } from './api.ts';
+import { apiOf, hasServiceApi, identityOf } from './api.ts';
 import type { Deployment } from './deployment.ts';
 import { runGreedyCaller } from './greedy-caller.ts';
 
@@ -55,7 +55,15 @@ export const SERVICE_FAULTS: Readonly<Record<string, Fault>> = {
     },
   },
   /** Handlers take time, and one process sends a burst of slow calls, among other faults. */
-  'greedy-caller': { inject: (cluster) => runGreedyCaller(cluster, false) },
+  'greedy-caller': {
+    async inject(cluster) {
+      const { deployment, liveApps } = cluster;
+      // The burst needs the service's definition, but `upgrade` restarts no client, and `switch` skips those that another fault holds.
+      if (liveApps.length > 0 && !liveApps.some(hasServiceApi) && deployment?.hasSwitched)
+        await upgradeClients(cluster);
+      return await runGreedyCaller(cluster, false);
+    },
+  },
   /** The same happens in a healthy cluster, where the waits of the other processes have a bound. */
   'lone-greedy-caller': {
     solo: 'rough',
@@ -108,13 +116,17 @@ async function switchMembers(cluster: Cluster): Promise<boolean> {
     );
   await cluster.holdUntil(30_000, () => switched().length > 0);
   if (random.chance(0.5)) await restart(switched(), false);
-  // The clients are upgraded last, and one keeps its old definition.
   await cluster.holdUntil(30_000, () => deployment.hasSwitched);
-  await cluster.withHosts(cluster.clients.slice(0, -1), cluster.clients.length, async (clients) => {
+  await upgradeClients(cluster);
+  return true;
+}
+
+/** Restarts the clients, which get the service's definition once the members have switched. The last client keeps its old one. */
+function upgradeClients(cluster: Cluster): Promise<boolean> {
+  return cluster.withHosts(cluster.clients.slice(0, -1), cluster.clients.length, async (clients) => {
     for (const client of clients) cluster.crash(client);
     for (const client of clients) await cluster.start(client);
   });
-  return true;
 }
 
 /** For some seconds, some calls are slow in one run, as in a stalled process, and others in every run. */
