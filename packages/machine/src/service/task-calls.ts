@@ -10,12 +10,11 @@ import { type ServiceCall, serviceCall } from './codecs.ts';
 import type { Failure } from './failures.ts';
 import { type Repetitions, repetitionName, type ServiceTable } from './repetitions.ts';
 import { MAX_ERROR_LENGTH, maxUpdateBytes, newTask, type Task, type TaskRef, Tasks } from './tasks.ts';
-
-/** A command fails once this many leaders have stopped during its claim. */
-export const COMMAND_LIMITS = { maxAttempts: 5, timeoutMs: 0 };
 import type { ScheduledTask, ServiceContext, ServiceDefinition, TaskListOptions } from './types.ts';
 import type { WriteSet } from './write-set.ts';
 
+/** A command fails once this many leaders have stopped during its claim. */
+export const COMMAND_LIMITS = { maxAttempts: 5, timeoutMs: 0 };
 const MAX_KEY_BYTES = 1024;
 const MAX_LISTED_TASKS = 1000;
 const DEFERRAL_MS = 1000;
