@@ -197,6 +197,12 @@ const withHexBytes = (value: unknown): unknown => {
 };
 
 describe('group messages', () => {
+  it('date the last entry in a vote of protocol 5', () => {
+    const bytes = Buffer.from('0defbeadde4a16080418012080d095ffbc31280930033881d095ffbc31', 'hex');
+    const dates = { appendedIndex: 9, appendedTerm: 3, appendedTime: 1_700_000_000_001 };
+    expect(decodeMessage(bytes).body).toEqual({ ...EXAMPLES['vote-reply'], ...dates });
+  });
+
   it.each(Object.values(EXAMPLES))('$type round-trips', (body) => {
     const bytes = encode(0xdeadbeef, body);
     expect(withHexBytes(decodeMessage(bytes))).toEqual(withHexBytes({ cluster: 0xdeadbeef, body }));

@@ -335,8 +335,11 @@ export class Driver implements Consensus {
       case 'heartbeat':
         return this.#engine.agreesOnTime ? { ...message, time: this.groupTime } : message;
       case 'heartbeat-reply':
-      case 'vote-reply':
-        return { ...message, clock: Math.max(1, Math.floor(this.#clock.wallNow())) };
+      case 'vote-reply': {
+        const clock = Math.max(1, Math.floor(this.#clock.wallNow()));
+        if (message.type === 'heartbeat-reply') return { ...message, clock };
+        return { ...message, clock, ...this.#engine.reportAppended(this.#clock.now()) };
+      }
       default:
         return message;
     }

@@ -55,7 +55,7 @@ import { beginRepair, endRepair, install, installRefusal } from './sync-session/
 import { appendCommitted, commitInSession, finishSession } from './sync-session/session-requests.ts';
 import { dueCalendarLead } from './time/calendar.ts';
 import { clockJumped, groupTime, knowsTime, votersSendClocks } from './time/group-time.ts';
-import { absorbDrift, clockStepMs, noteLastStamp } from './time/time-jumps.ts';
+import { absorbDrift, clockStepMs, noteLastStamp, reportAppended } from './time/time-jumps.ts';
 import { createEngineView, createSessionView, type EngineView, type SessionView } from './view.ts';
 
 /** The consensus rules, without I/O, clocks or promises. Equal options and inputs give equal effects, which the driver executes. */
@@ -210,6 +210,11 @@ export class Engine {
   /** Returns true if this node leads, and its next proposal would log a step of the clock. */
   hasClockStepped(now: number, wall: number): boolean {
     return this.role === 'leader' && clockStepMs(this.#core, this.groupTime(now, wall), now) > 0;
+  }
+
+  /** Returns the fields with which a vote that is sent now dates this node's last entry. */
+  reportAppended(now: number): ReturnType<typeof reportAppended> {
+    return reportAppended(this.#core, now);
   }
 
   /** Returns true if {@link groupTime} is based on recent information. */

@@ -28,6 +28,7 @@ export function stageEntries(core: Core, entries: readonly Entry[]): void {
   core.lastStamp = Math.max(core.lastStamp, last.stamp);
   noteTime(core, last.stamp);
   noteLastStamp(core, last.stamp);
+  core.clocks.appended = { index: last.index, term: last.term, offset: last.stamp - core.now };
 }
 
 /** Leader only: returns the timestamp for new entries. If group time has jumped, this first appends the entry that records the jump. */
@@ -41,7 +42,7 @@ export function nextStamp(core: Core): number {
 /** Appends the entry of a new leader's election, and returns its timestamp. */
 export function stageElection(core: Core): number {
   const { identity } = core.options;
-  core.clocks.steady = core.timeReference.time - core.timeReference.at;
+  core.clocks.steady = Math.max(core.timeReference.time - core.timeReference.at, core.clocks.votersOffset);
   const stamp = groupTime(core, core.now, core.wall);
   // After a restart, the tick's jump also covers the idle time since the last entry. Only the record has the exact step.
   const { jumpMs } = stageJumpTick(core, stamp);

@@ -2208,6 +2208,15 @@ export namespace smalti {
                 /** VoteReply clock. */
                 clock: number;
 
+                /** VoteReply appendedIndex. */
+                appendedIndex: number;
+
+                /** VoteReply appendedTerm. */
+                appendedTerm: number;
+
+                /** VoteReply appendedTime. */
+                appendedTime: number;
+
                 /**
                  * Creates a new VoteReply instance using the specified properties.
                  * @param [properties] Properties to set
@@ -2251,6 +2260,15 @@ export namespace smalti {
 
                     /** VoteReply clock */
                     clock?: (number|null);
+
+                    /** VoteReply appendedIndex */
+                    appendedIndex?: (number|null);
+
+                    /** VoteReply appendedTerm */
+                    appendedTerm?: (number|null);
+
+                    /** VoteReply appendedTime */
+                    appendedTime?: (number|null);
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

@@ -3296,6 +3296,9 @@ export const smalti = $root.smalti = (() => {
                 VoteReply.prototype.granted = false;
                 VoteReply.prototype.doubtful = false;
                 VoteReply.prototype.clock = 0;
+                VoteReply.prototype.appendedIndex = 0;
+                VoteReply.prototype.appendedTerm = 0;
+                VoteReply.prototype.appendedTime = 0;
 
                 VoteReply.create = function(properties) {
                     return new VoteReply(properties);
@@ -3316,6 +3319,12 @@ export const smalti = $root.smalti = (() => {
                         writer.uint32(24).bool(message.doubtful);
                     if (message.clock != null && $Object.hasOwnProperty.call(message, "clock") && (typeof message.clock === "object" ? message.clock.low || message.clock.high : message.clock !== 0))
                         writer.uint32(32).uint64(message.clock);
+                    if (message.appendedIndex != null && $Object.hasOwnProperty.call(message, "appendedIndex") && (typeof message.appendedIndex === "object" ? message.appendedIndex.low || message.appendedIndex.high : message.appendedIndex !== 0))
+                        writer.uint32(40).uint64(message.appendedIndex);
+                    if (message.appendedTerm != null && $Object.hasOwnProperty.call(message, "appendedTerm") && (typeof message.appendedTerm === "object" ? message.appendedTerm.low || message.appendedTerm.high : message.appendedTerm !== 0))
+                        writer.uint32(48).uint64(message.appendedTerm);
+                    if (message.appendedTime != null && $Object.hasOwnProperty.call(message, "appendedTime") && (typeof message.appendedTime === "object" ? message.appendedTime.low || message.appendedTime.high : message.appendedTime !== 0))
+                        writer.uint32(56).uint64(message.appendedTime);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -3383,6 +3392,33 @@ export const smalti = $root.smalti = (() => {
                                     message.clock = value;
                                 else
                                     delete message.clock;
+                                continue;
+                            }
+                        case 5: {
+                                if (wireType !== 0)
+                                    break;
+                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                                    message.appendedIndex = value;
+                                else
+                                    delete message.appendedIndex;
+                                continue;
+                            }
+                        case 6: {
+                                if (wireType !== 0)
+                                    break;
+                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                                    message.appendedTerm = value;
+                                else
+                                    delete message.appendedTerm;
+                                continue;
+                            }
+                        case 7: {
+                                if (wireType !== 0)
+                                    break;
+                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                                    message.appendedTime = value;
+                                else
+                                    delete message.appendedTime;
                                 continue;
                             }
                         }

@@ -112,6 +112,9 @@ export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: No
         granted: raw.granted,
         doubtful: raw.doubtful,
         clock: raw.clock || undefined,
+        appendedIndex: (raw.appendedIndex || undefined) as Index | undefined,
+        appendedTerm: (raw.appendedTerm || undefined) as Term | undefined,
+        appendedTime: raw.appendedTime || undefined,
       };
     }
     case 'vote': {
@@ -131,6 +134,9 @@ export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: No
         granted: raw.granted,
         doubtful: raw.doubtful,
         clock: raw.clock || undefined,
+        appendedIndex: (raw.appendedIndex || undefined) as Index | undefined,
+        appendedTerm: (raw.appendedTerm || undefined) as Term | undefined,
+        appendedTime: raw.appendedTime || undefined,
       };
     }
     case 'readIndex': {
@@ -732,6 +738,11 @@ export interface VoteReply {
   readonly doubtful: boolean;
   /** As in HeartbeatReply. */
   readonly clock?: number | undefined;
+  /** The last entry that the voter has appended since its start. Only a group with epochs sends it. */
+  readonly appendedIndex?: Index | undefined;
+  readonly appendedTerm?: Term | undefined;
+  /** That entry's timestamp, plus the monotonic time since the voter appended it. */
+  readonly appendedTime?: number | undefined;
 }
 
 /** A follower asks for an index to read at (Thesis §6.4). */

@@ -79,6 +79,22 @@ describe.each(MACHINES)('the epochs of a machine %s', (_, machine) => {
     expect(Math.max(...epochs.slice(1).map(({ jumpMs }) => jumpMs))).toBe(0);
   });
 
+  it('have no jump if the leader of an idle group restarts, and is elected again', async () => {
+    const cluster = await switchedCluster({ machine, checkpoints: { everyMs: 60 * MINUTE_MS } });
+    for (let isReelected = false; !isReelected; ) {
+      await cluster.sim.runFor(MINUTE_MS);
+      const { id } = await cluster.untilLeader();
+      cluster.kill(id);
+      for (const other of cluster.ids) cluster.isolate(other);
+      await cluster.boot(id);
+      await cluster.sim.runFor(5_000);
+      cluster.heal();
+      isReelected = (await cluster.untilLeader()).id === id;
+    }
+    const { epochs } = await agreedAncestry(cluster);
+    expect(Math.max(...epochs.slice(1).map(({ jumpMs }) => jumpMs))).toBe(0);
+  });
+
   it.each([
     [1, 2_000],
     [3, 2_000],

@@ -19,7 +19,7 @@ import { hasQuorum, quorumIsLost, votersOf } from '../state/quorum.ts';
 import { dropBufferedEntries, endSession } from '../sync-session/session-state.ts';
 import { recordClockBounds } from '../time/calendar.ts';
 import { forgetClocks, noteClock } from '../time/group-time.ts';
-import { allowUnloggedDowntime } from '../time/time-jumps.ts';
+import { allowUnloggedDowntime, noteAppended } from '../time/time-jumps.ts';
 import { ballotLifetimeMs, stepDownBackoffMs } from '../timing.ts';
 import { isDoubtful, nodesAskedForVotes, shouldCampaignAsStandIn } from './doubt.ts';
 import { beginMeasuring, noteSuccession } from './slow-leader.ts';
@@ -267,6 +267,7 @@ export function handlePreVoteReply(core: Core, from: MemberKey, message: VoteRep
 /** Handles a vote of our own term. It also counts after the candidate has timed out, because a slow voter always answers late. */
 export function handleVoteReply(core: Core, from: MemberKey, message: VoteReply): void {
   noteClock(core, from, message.clock);
+  noteAppended(core, message);
   const votes = /* mark: counted-votes */ validVotes(core);
   if (votes === null) {
     if (core.ballot !== null && message.granted) warnOfLateVote(core, from);

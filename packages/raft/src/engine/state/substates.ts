@@ -69,6 +69,10 @@ export interface Clocks {
   own: number;
   /** Leader only: group time's offset from the monotonic clock, without a step that has yet to be logged. */
   steady: number;
+  /** The last entry that this process has appended, and the offset of its timestamp from the monotonic clock at that moment. */
+  appended: (Cursor & { readonly offset: number }) | null;
+  /** The highest such offset that a voter has reported for this node's last entry since `electionAt`. */
+  votersOffset: number;
   /** Caches the highest wall clock offset that a majority of the voters has reached, with the inputs from which that offset was computed. */
   majority: { readonly ahead: number; readonly own: number; readonly of: Configuration } | null;
   /** When this node last requested the peers' clocks because its own clock differed from group time. */
@@ -87,6 +91,8 @@ export function newClocks(): Clocks {
     electionAt: never,
     own: 0,
     steady: 0,
+    appended: null,
+    votersOffset: never,
     majority: null,
     askedAt: never,
     announcedAt: never,

@@ -63,6 +63,7 @@ export function forgetClocks({ clocks, now, wall }: Core): void {
   clocks.peers.clear();
   clocks.bounds.clear();
   clocks.electionAt = now;
+  clocks.votersOffset = Number.NEGATIVE_INFINITY;
   clocks.majority = null;
 }
 

@@ -1,5 +1,6 @@
 import { EntryKind, readSafeInteger, writeSafeInteger } from '@smalti/core';
 import { type EntryDraft, membersOf } from '@smalti/core/internal';
+import type { VoteReply } from '../messages.ts';
 import type { Core } from '../state/core.ts';
 import { groupTime } from './group-time.ts';
 
@@ -62,6 +63,25 @@ function allowUnloggedJump(core: Core, stamp: number): void {
 export function clockStepMs({ clocks, lastStamp }: Core, time: number, now: number): number {
   const stepMs = time - now - clocks.steady;
   return stepMs < MIN_CLOCK_STEP_MS || lastStamp === 0 ? 0 : Math.round(stepMs);
+}
+
+/**
+ * Returns how far the clock has run since this voter's last entry. Its estimate of group time would not do, because a leader may have
+ * announced a step that no entry holds.
+ */
+export function reportAppended(
+  { clocks, options }: Core,
+  now: number,
+): Pick<VoteReply, 'appendedIndex' | 'appendedTerm' | 'appendedTime'> {
+  if (clocks.appended === null || options.clockUse?.() !== 'epochs') return {};
+  const { index, term, offset } = clocks.appended;
+  return { appendedIndex: index, appendedTerm: term, appendedTime: Math.floor(now + offset) };
+}
+
+/** Records a voter's report, so that a restarted candidate does not log its own downtime as a step of the group's clock. */
+export function noteAppended({ clocks, log, now }: Core, vote: VoteReply): void {
+  if (vote.appendedIndex !== log.last.index || vote.appendedTerm !== log.last.term) return;
+  clocks.votersOffset = Math.max(clocks.votersOffset, (vote.appendedTime ?? 0) - now);
 }
 
 /** Called by the leader whenever a heartbeat is due, so that drift never adds up to a step. */

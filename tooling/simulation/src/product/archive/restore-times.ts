@@ -18,8 +18,8 @@ export interface DatedPoint {
   readonly trueTime: number;
   readonly calendarTime: number;
   /**
-   * Set if neither the entry's leader nor a majority has kept running since the previous entry: the longest period in between without a
-   * total outage. The clock resumes at the previous entry after each outage, so it cannot have run further than this.
+   * Set if neither the entry's leader nor a majority with the previous entry has kept running since that entry: the longest period in
+   * between without a total outage. The clock resumes at the previous entry after each outage, so it cannot have run further than this.
    */
   readonly maxRunMs?: number | undefined;
 }

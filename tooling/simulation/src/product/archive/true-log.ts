@@ -8,6 +8,8 @@ import type { DatedPoint } from './restore-times.ts';
 
 /** The date of a command may differ this much from settled clocks. Every wrong clock of an archive seed is further off. */
 const MAX_DATE_ERROR_MS = 3_000;
+/** A node that receives an entry later than this underestimates the entry's age. */
+const MAX_DELIVERY_MS = 500;
 /** The first byte of the payload of a switch. */
 const SWITCH_RECORD_TYPE = 4;
 
@@ -18,6 +20,8 @@ export interface TruePoint extends DatedPoint {
   readonly wallTime: number | null;
   /** True from the record that switches to layout 2 on. */
   readonly isSwitched: boolean;
+  /** The nodes that have written the entry within `MAX_DELIVERY_MS` of its creation. */
+  readonly receivers: Set<TestNode>;
   /** The agreed root, if the entry is the marker of a checkpoint. */
   root?: string;
 }
@@ -94,10 +98,12 @@ export class TrueLog {
   }
 
   /** Returns {@link DatedPoint.maxRunMs} for an entry that `leader` creates now. */
-  #measureMaxRun(leader: TestNode, { trueTime, isSwitched }: TruePoint): number | undefined {
+  #measureMaxRun(leader: TestNode, { trueTime, isSwitched, receivers }: TruePoint): number | undefined {
     const { wallNow, plan } = this.#world;
-    const stopped = this.#nodes.filter((node) => (this.#startedAt.get(node) ?? Infinity) > trueTime);
-    if (!stopped.includes(leader) || 2 * stopped.length < (plan.shape.durable || 3)) return undefined;
+    const running = this.#nodes.filter((node) => (this.#startedAt.get(node) ?? Infinity) <= trueTime);
+    // Every quorum must have a node that can know the age of the previous entry.
+    const unaware = this.#nodes.filter((node) => !running.includes(node) || !receivers.has(node));
+    if (running.includes(leader) || 2 * unaware.length < (plan.shape.durable || 3)) return undefined;
     // Layout 1 records no outages, so its frozen rules allow for a clock that has run through one.
     if (!isSwitched) return wallNow - trueTime;
     return Math.max(
@@ -117,7 +123,11 @@ export class TrueLog {
   #noteEntry(node: TestNode, log: GroupLog, entry: Entry): void {
     const key = `${entry.term} ${entry.index}`;
     // A sole voter repeats a term if it crashes before the term is durable.
-    if (isSameEntry(entry, this.#created.get(key)?.entry)) return;
+    const known = this.#created.get(key);
+    if (known !== undefined && isSameEntry(entry, known.entry)) {
+      if (this.#world.wallNow - known.trueTime < MAX_DELIVERY_MS) known.receivers.add(node);
+      return;
+    }
     const previous = this.#pointIn(log, entry.index - 1);
     const leadMs =
       leadChangeOf(entry)?.leadMs ?? (previous ? previous.entry.stamp - previous.calendarTime : 0);
@@ -125,6 +135,7 @@ export class TrueLog {
     this.#created.set(key, {
       entry,
       previous,
+      receivers: new Set([node]),
       trueTime: this.#world.wallNow,
       calendarTime: entry.stamp - leadMs,
       maxRunMs: previous && this.#measureMaxRun(node, previous),
