@@ -82,7 +82,7 @@ export interface MemberOptions extends ServerOptions {
   readonly meter?: OpenTelemetryMeter;
   /** A `Tracer` of `@opentelemetry/api`. It records spans for this program's commands and queries, and for HTTP requests with a `traceparent`. */
   readonly tracer?: OpenTelemetryTracer;
-  /** Aborts the start, and closes what was opened. If a state machine's `open` is pending, the directory and ports stay held until it settles; a new start in this process waits up to 5 seconds for that. */
+  /** Aborts the start, and closes what was opened. If a state machine's `open` is pending, the directory and ports stay in use until `open` settles. A new start in this process waits up to 5 seconds for their release. */
   readonly signal?: AbortSignal;
 }
 
