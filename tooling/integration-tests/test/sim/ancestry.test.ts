@@ -79,20 +79,25 @@ describe.each(MACHINES)('the epochs of a machine %s', (_, machine) => {
     expect(Math.max(...epochs.slice(1).map(({ jumpMs }) => jumpMs))).toBe(0);
   });
 
-  it('have no jump if the leader of an idle group restarts, and is elected again', async () => {
+  it.each([
+    [0, 'two voters'],
+    [0, 'one voter'],
+    [30_000, 'two voters'],
+  ])('hold only the step of %i ms if the leader restarts, and %s elect it again', async (stepMs, voters) => {
     const cluster = await switchedCluster({ machine, checkpoints: { everyMs: 60 * MINUTE_MS } });
+    if (voters === 'one voter') cluster.kill((await cluster.followers())[0].id);
     for (let isReelected = false; !isReelected; ) {
       await cluster.sim.runFor(MINUTE_MS);
       const { id } = await cluster.untilLeader();
       cluster.kill(id);
       for (const other of cluster.ids) cluster.isolate(other);
       await cluster.boot(id);
-      await cluster.sim.runFor(5_000);
+      await stepClocks(cluster, stepMs);
       cluster.heal();
       isReelected = (await cluster.untilLeader()).id === id;
     }
     const { epochs } = await agreedAncestry(cluster);
-    expect(Math.max(...epochs.slice(1).map(({ jumpMs }) => jumpMs))).toBe(0);
+    expect(epochs.at(-1)?.jumpMs).toBeCloseTo(stepMs, -2);
   });
 
   it.each([

@@ -80,6 +80,8 @@ export function reportAppended(
 
 /** Records a voter's report, so that a restarted candidate does not log its own downtime as a step of the group's clock. */
 export function noteAppended({ clocks, log, now }: Core, vote: VoteReply): void {
+  // A leader's announcement is more exact, because nothing corrects the drift of a report.
+  if (Number.isFinite(clocks.announcedAt)) return;
   if (vote.appendedIndex !== log.last.index || vote.appendedTerm !== log.last.term) return;
   clocks.votersOffset = Math.max(clocks.votersOffset, (vote.appendedTime ?? 0) - now);
 }
