@@ -55,7 +55,7 @@ abstract class KeyvStore extends EventEmitter {
   }
 
   /**
-   * Keyv keeps its namespace here, and passes none with its calls.
+   * The namespace of the Keyv instance that uses this store. Keyv sets this property, so give each namespace its own store.
    *
    * @throws TypeError if Keyv instances with different namespaces would share this store, and could not be kept apart.
    */

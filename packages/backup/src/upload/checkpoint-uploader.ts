@@ -136,7 +136,7 @@ export class CheckpointUploader {
     return [...this.#warnings.values()];
   }
 
-  /** True if the last upload found another history of the cluster in the archive. */
+  /** True if the last upload found backups that a copy of this cluster, such as a cloned volume, has written to the same archive. */
   get hasSecondWriter(): boolean {
     return this.#warnings.has('second writer');
   }

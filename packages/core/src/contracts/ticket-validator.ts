@@ -30,8 +30,8 @@ export interface TicketGrants {
    *
    * The holder may also read the queue's counters, and the status and the result of the jobs whose ids it knows. A job id consists of a
    * timestamp and 32 random bits. A node lets one ticket subject look up only 500 unknown ids or deduplication keys a second. A subject
-   * that knows a job's timestamp therefore needs about 50 days on one node to guess the id. If anybody can create subjects, keep
-   * `keepResultMs` short, or give each user a queue of their own.
+   * that knows a job's timestamp therefore needs about 50 days on one node to guess the id. If anybody can get tickets for new
+   * subjects, as with open sign-up, keep `keepResultMs` short, or give each user a queue of their own.
    *
    * A `dedupKey` is no secret: a holder that guesses one learns the id of its job, and can replace that job's value and deadline with
    * `debounceMs`.

@@ -253,7 +253,7 @@ export const PROMISES = {
   },
   'batches-are-counted': {
     subject: 'Jobs',
-    text: 'The counts and results of a batch match its members.',
+    text: 'A batch counts each of its jobs once, and its results are those of its jobs.',
     conditions:
       'A run expires an hour after its last job, but an opened one awaits its held job for `keepMs`. A stored result is dropped only if no job refers to its run.',
   },

@@ -241,7 +241,8 @@ export interface Snapshot {
    * The runtime may release a snapshot without calling `stored`. It never calls `stored` once it has installed another state, or has
    * called `stored` on a later snapshot. An error in `stored` stops applying on this node.
    *
-   * If `openSnapshot` has returned null, the runtime calls this on the result of `emptySnapshot`, right after `installSnapshot`.
+   * `openSnapshot` can decline a checkpoint by returning null. The runtime then loads the items into an empty snapshot, installs that
+   * snapshot, and calls its `stored` at once.
    *
    * @param isPrivate true if the checkpoint was written only to free memory. Such a checkpoint does not survive a restart, so a machine
    * with its own database should keep the root that it recorded earlier.
