@@ -123,7 +123,7 @@ export const RUNTIME: Subject = {
 export const APPLICATION_API: Part = {
   title: 'Application API',
   introduction:
-    'These pages cover the exports of `smalti`, `smalti/client`, `smalti/testing`, `smalti/s3` and `smalti/adapters/*`.',
+    'These pages cover the exports of `smalti`, `smalti/client`, `smalti/testing`, `smalti/s3` and `smalti/adapters/*`, and the types that those exports use.',
   subjects: [
     {
       file: 'smalti.md',
