@@ -1,4 +1,4 @@
-import { often, THOROUGH } from '@smalti/config/thorough';
+import { THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { defineMachine, mapOf, type Smalti } from '../src/index.ts';
 import { type Exploration, ExploreError, explore, type WorkerContext } from '../src/testing.ts';
@@ -219,7 +219,7 @@ it('applies each write of a client once, also with a custom machine', async () =
     commands: { vote: ({ counts }, choice: string) => counts.update(choice, (count = 0) => count + 1) },
     queries: { of: ({ counts }, choice: string) => counts.get(choice) },
   });
-  await explore({ seeds: often(1, 3), nodes: 5, machine }, async ({ cluster, injectFaults, random }) => {
+  await explore({ seeds: 3, nodes: 5, machine }, async ({ cluster, injectFaults, random }) => {
     const client = await cluster.connect();
     const faults = injectFaults(30_000);
     for (let vote = 0; vote < 20; vote++) {

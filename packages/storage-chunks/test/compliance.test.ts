@@ -9,7 +9,7 @@ const SIZES: Readonly<Record<string, ChunksOptions>> = {
   'with packs of 16 MiB': {},
 };
 
-const seeds = often(4, 25);
+const seeds = often(8, 25);
 
 for (const [name, options] of Object.entries(SIZES)) {
   const open = simulatedSnapshotStore({

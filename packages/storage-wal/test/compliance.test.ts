@@ -9,7 +9,7 @@ const SIZES: Readonly<Record<string, WalOptions>> = {
   'with segments of 256 KiB': { segmentBytes: 256 * 1024 },
 };
 
-const seeds = often(4, 25);
+const seeds = often(8, 25);
 
 for (const [name, options] of Object.entries(SIZES)) {
   const open = simulatedLogStore({ open: (ports, node) => openWal({ ...ports, node, options }) });

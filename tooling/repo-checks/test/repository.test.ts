@@ -51,7 +51,7 @@ describe('this repository', () => {
     expect(checkExamples(examples).map(format)).toEqual([]);
   });
 
-  it.each(oneIn(2, ['DOM', 'Node.js'] as const))(
+  it.each(oneIn(2, ['Node.js', 'DOM'] as const))(
     'compiles for consumers, including declarations, with the types of %s',
     { timeout: 60_000 },
     (host) => {

@@ -17,7 +17,8 @@ it.each(Object.keys(GENERATORS) as Op[])(
     let tookEffect = op === 'eval';
     for (let run = 0; run < (tookEffect ? runs : MAX_RUNS); run++) {
       const seed = FIRST_SEED + run;
-      if (THOROUGH || tookEffect || mayTakeEffect(op, seed)) tookEffect = checkRun(op, seed) || tookEffect;
+      if (THOROUGH || run === 0 || tookEffect || mayTakeEffect(op, seed))
+        tookEffect = checkRun(op, seed) || tookEffect;
     }
     expect(tookEffect, `${op} never took effect: improve its generator`).toBe(true);
   },

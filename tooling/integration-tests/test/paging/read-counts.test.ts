@@ -1,4 +1,3 @@
-import { often } from '@smalti/config/thorough';
 import type { Snapshot, SnapshotItem } from '@smalti/core';
 import { DEFAULT_CHECKPOINT_FORMAT } from '@smalti/core/checkpoint';
 import { type DefinedMachine, defineMachine, mapOf } from '@smalti/machine';
@@ -6,7 +5,7 @@ import { MemorySnapshotStore } from '@smalti/storage-memory';
 import { expect, it, vi } from 'vitest';
 import { SimCluster } from '../../src/sim-cluster.ts';
 
-const ITEMS = often(100_000, 1_000_000);
+const ITEMS = 1_000_000;
 const DIGITS = 7;
 const keyOf = (i: number) => String(i).padStart(DIGITS, '0');
 const VALUE = 'v'.repeat(106);
@@ -18,7 +17,7 @@ const texts = defineMachine({
   queries: { get: ({ rows }, key: string) => rows.get(key) },
 });
 
-/** Returns a snapshot with `ITEMS` copies of a snapshot's only item, numbered in the end of their keys. That is faster than commands. */
+/** Returns a snapshot with a million copies of a snapshot's only item, numbered in the end of their keys. That is faster than commands. */
 function repeatItem(snapshot: Snapshot): Snapshot {
   const { key, value } = snapshot.items(0, 1)[0] as SnapshotItem;
   expect(key.length + value.length).toBe(120);
@@ -37,7 +36,7 @@ function repeatItem(snapshot: Snapshot): Snapshot {
   };
 }
 
-it('a paged node opens a large state and answers a read with at most 50 chunk reads, and appends nothing', async () => {
+it('a paged node opens a million items and answers a read with at most 50 chunk reads, and appends nothing', async () => {
   const emptySnapshot = vi.fn();
   let isPaged = false;
   const machine = (): DefinedMachine => {
@@ -60,10 +59,7 @@ it('a paged node opens a large state and answers a read with at most 50 chunk re
   using get = vi.spyOn(MemorySnapshotStore.prototype, 'get');
   using getNow = vi.spyOn(MemorySnapshotStore.prototype, 'getNow');
   await cluster.restart('n1');
-  const read = (await cluster.untilLeader()).group.query(
-    texts.query('get', keyOf(often(65_432, 654_321))),
-    'strong',
-  );
+  const read = (await cluster.untilLeader()).group.query(texts.query('get', keyOf(654_321)), 'strong');
   expect((await sim.complete(read)).result).toBe(VALUE);
   expect(getNow).toHaveBeenCalled();
   expect(get.mock.calls.length + getNow.mock.calls.length).toBeLessThanOrEqual(50);

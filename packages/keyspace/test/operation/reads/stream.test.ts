@@ -1,4 +1,3 @@
-import { often } from '@smalti/config/thorough';
 import fc from 'fast-check';
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { type KvCommand, KvMachine, type KvQuery, type KvResult, KvStream } from '../../../src/index.ts';
@@ -282,6 +281,6 @@ describe('a small read', () => {
       for (const command of [zadd('x', x), zadd('y', y), set]) small.apply(command, { time: 0 });
       expect(small.read(asked)).toEqual(small.query(asked));
     });
-    fc.assert(property, { numRuns: often(200, 500) });
+    fc.assert(property, { numRuns: 500 });
   });
 });

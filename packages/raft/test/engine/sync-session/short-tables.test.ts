@@ -9,7 +9,10 @@ vi.mock('../../../src/engine/log/term-table.ts', async (original) => ({
 }));
 
 /** Set SMALTI_SEEDS=from-to to run more or different seeds. */
-const [from = 1, to = often(5, 40)] = (process.env.SMALTI_SEEDS ?? '').split('-').filter(Boolean).map(Number);
+const [from = 1, to = often(10, 40)] = (process.env.SMALTI_SEEDS ?? '')
+  .split('-')
+  .filter(Boolean)
+  .map(Number);
 
 describe('random histories with short term tables', () => {
   for (const size of [3, 5, 7]) {
