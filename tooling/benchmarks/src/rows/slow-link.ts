@@ -85,7 +85,8 @@ function contender(
           lines.set(line, measured);
           // etcd keeps each update as a revision, so further rounds would give it ever more to send.
           const growsState = system === 'etcd' && task.absence !== undefined;
-          if (growsState || measured.value > MAX_REPEATED_MS) dueTasks.delete(line);
+          const isLastRound = growsState || measured.value > MAX_REPEATED_MS;
+          if (isLastRound && !measured.isLeftOut) dueTasks.delete(line);
         }
       } catch (error) {
         await close();
