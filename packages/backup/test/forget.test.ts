@@ -1,3 +1,4 @@
+import { MemoryArchive } from '@smalti/storage-memory';
 import { describe, expect, it } from 'vitest';
 import { planForget } from '../src/internal.ts';
 import { DAY, Leader } from './leader.ts';
@@ -126,8 +127,26 @@ describe('forgetting a history', () => {
 });
 
 describe('forgetting objects of layout 1', () => {
+  /** Returns a leader whose store dates each object by that leader's clock. */
+  function createLeader(): Leader {
+    const archive = new MemoryArchive({ clock: { wallNow: () => leader.date } });
+    const leader: Leader = new Leader(archive, { isRequested: true });
+    return leader;
+  }
+
+  /** Returns a leader and its stopped copy, which have both archived a checkpoint of their own in layout 1. */
+  async function forkOld(): Promise<{ leader: Leader; copy: Leader }> {
+    const leader = createLeader();
+    await leader.backUp();
+    const copy = leader.elect('staging', 5);
+    await copy.backUp();
+    leader.write(1);
+    await leader.backUp();
+    return { leader, copy };
+  }
+
   async function upgrade(): Promise<Leader> {
-    const leader = new Leader(undefined, { isRequested: true });
+    const leader = createLeader();
     await leader.backUp();
     leader.write(1);
     await leader.save();
@@ -157,13 +176,13 @@ describe('forgetting objects of layout 1', () => {
     await expect(plan(leader, null)).rejects.toThrow('layout 1 is still needed');
   });
 
-  it('deletes the writes after a rollback only by their name, 25 hours later', async () => {
+  it('deletes the writes after a rollback only by their name, eight days later', async () => {
     const leader = await upgrade();
     const rolledBack = leader.elect(undefined, 1_000);
     await rolledBack.backUp();
     const name = (await leader.history()).lateOld?.name as string;
     await expect(forget(leader, name)).rejects.toThrow('may still be written');
-    leader.now += 2 * DAY;
+    leader.now += 9 * DAY;
     await expect(plan(leader, null)).rejects.toThrow(`does not replace, in the histories ${name}`);
     await forget(leader, name);
     expect(await leader.histories()).toMatchObject([{ lateOld: null }]);
@@ -172,18 +191,32 @@ describe('forgetting objects of layout 1', () => {
   });
 
   it('spares an old copy until it is named', async () => {
-    const leader = new Leader(undefined, { isRequested: true });
-    await leader.backUp();
-    const copy = leader.elect('staging', 5);
-    await copy.backUp();
-    leader.write(1);
-    await leader.backUp();
+    const { leader, copy } = await forkOld();
     await leader.save();
     await forget(leader, null);
     const [, other, ...rest] = await leader.histories();
     expect([await copy.verifiedRanges(other), rest]).toEqual([[[2, copy.commit]], []]);
-    leader.now += 2 * DAY;
+    leader.now += 9 * DAY;
     await forget(leader, other?.name ?? '');
     expect(leader.keys(OLD_KEY)).toEqual([]);
+  });
+
+  it('refuses an idle history that repeats its upload once a week', async () => {
+    const leader = createLeader();
+    await leader.backUp();
+    const { name } = await leader.history();
+    leader.now += 7 * DAY;
+    await expect(forget(leader, name)).rejects.toThrow('may still be written');
+    await leader.upload();
+    leader.now += 7 * DAY;
+    await expect(forget(leader, name)).rejects.toThrow('may still be written');
+  });
+
+  it('refuses a history in a store without timestamps', async () => {
+    const leader = new Leader();
+    await leader.backUp();
+    leader.now += 30 * DAY;
+    await leader.upload();
+    await expect(forget(leader, (await leader.history()).name)).rejects.toThrow('has no timestamps');
   });
 });

@@ -28,12 +28,15 @@ import {
   type RestorableRange,
   restorableSpans,
 } from '../download/history-part.ts';
-import { listOldObjects, MIN_ACTIVE_MS } from './location.ts';
+import { DAY_MS } from '../upload/retention.ts';
+import { listOldObjects } from './location.ts';
 import { type ClusterSurvey, type OldHistory, partsOf, precedesEnd, surveyCluster } from './reader.ts';
 
 /** A leader checks for probes once a minute, so it has two chances to answer within this time. */
 const PROBE_WAIT_MS = 150_000;
 const PROBE_POLL_MS = 10_000;
+/** An idle writer of layout 1 shows itself only once per `--archive-every`. The archive does not record that setting, whose maximum is seven days. */
+const MIN_OLD_SILENCE_DAYS = 8;
 
 type ForgetTarget = { readonly history: string } | 'old-layout';
 
@@ -61,8 +64,8 @@ interface Selection {
   readonly steps: readonly (readonly string[])[];
   /** The target, if it is a history in layout 2. */
   readonly current?: EpochHistory;
-  /** For a history in layout 1, whose writer answers no probe: the time of its last upload. */
-  readonly writtenAt?: number;
+  /** For a history in layout 1, whose writer answers no probe: the time of its last upload, or null if the store has no timestamps. */
+  readonly writtenAt?: number | null;
 }
 
 /** @throws SmaltiError `BAD_OPTION` if the archive lacks the target or still needs all its objects; `ARCHIVE_FAILED`. */
@@ -113,10 +116,15 @@ export async function planForget(
         stop,
       );
       const { writtenAt = -Infinity } = selection;
-      if (client.ports.clock.wallNow() - writtenAt < MIN_ACTIVE_MS)
+      if (writtenAt === null)
         throw refusal(
           client,
-          `${describe(target)} may still be written: its last upload was at ${new Date(writtenAt).toISOString()}; stop its cluster, and run the command 25 hours later`,
+          `${describe(target)} may still be written, because the store has no timestamps that would show an idle cluster; stop its cluster, and delete the keys that --json lists without --yes`,
+        );
+      if (client.ports.clock.wallNow() - writtenAt < MIN_OLD_SILENCE_DAYS * DAY_MS)
+        throw refusal(
+          client,
+          `${describe(target)} may still be written: its last upload was at ${new Date(writtenAt).toISOString()}; stop its cluster, and run the command ${MIN_OLD_SILENCE_DAYS} days later`,
         );
       await deleteSelected(selection, stop);
     },
@@ -262,10 +270,13 @@ function selectOldHistory({ old }: ClusterSurvey, { history, heirs }: OldHistory
       ...checkpointSteps(history.generations, checkpoints, others.length + heirs.length > 0),
       heirs.length > 0 ? [] : history.recordKeys.filter((key) => !shared.has(key)),
     ],
-    writtenAt: history.checkpoints.reduce(
-      (last, each) => Math.max(last, uploadTimes.get(manifestKey(each)) ?? 0),
-      endOfParts([history]).time,
-    ),
+    writtenAt:
+      uploadTimes.size === 0
+        ? null
+        : history.checkpoints.reduce(
+            (last, each) => Math.max(last, uploadTimes.get(manifestKey(each)) ?? 0),
+            endOfParts([history]).time,
+          ),
   };
 }
 
