@@ -145,6 +145,13 @@ describe('forgetting objects of layout 1', () => {
     return { leader, copy };
   }
 
+  /** Compacts entries that the archive lacks. */
+  function leaveGap(leader: Leader): void {
+    leader.write(5);
+    leader.checkpoint();
+    leader.compact();
+  }
+
   async function upgrade(): Promise<Leader> {
     const leader = createLeader();
     await leader.backUp();
@@ -199,6 +206,50 @@ describe('forgetting objects of layout 1', () => {
     leader.now += 9 * DAY;
     await forget(leader, other?.name ?? '');
     expect(leader.keys(OLD_KEY)).toEqual([]);
+  });
+
+  it('joins neither of two old histories across a gap before the switch, even after one is forgotten', async () => {
+    const { leader, copy } = await forkOld();
+    const oldEnd = leader.commit;
+    leaveGap(leader);
+    const first = await leader.save();
+    expect(await leader.verifiedRanges()).toEqual([[first, leader.commit]]);
+    expect(await leader.select(copy.date)).toBeNull();
+    const old = (await leader.histories()).slice(1);
+    const [own, other] = [leader, copy].map(({ entries }) =>
+      old.find((each) => each.checkpoints.at(-1)?.time === entries[oldEnd - 1]?.stamp),
+    );
+    expect([old.length, await leader.verifiedRanges(own), await copy.verifiedRanges(other)]).toEqual([
+      2,
+      [[2, oldEnd]],
+      [[2, copy.commit]],
+    ]);
+    await expect(plan(leader, null)).rejects.toThrow('does not replace');
+    leader.now += 9 * DAY;
+    await forget(leader, own?.name ?? '');
+    expect(await leader.verifiedRanges()).toEqual([[first, leader.commit]]);
+    await forget(leader, (await leader.histories())[1]?.name ?? '');
+    expect([leader.keys(OLD_KEY), await leader.verifiedRanges()]).toEqual([[], [[first, leader.commit]]]);
+  });
+
+  it('joins the old history that has a bridge before a gap in the handover, and spares the other', async () => {
+    const { leader, copy } = await forkOld();
+    const put = leader.archive.put.bind(leader.archive);
+    leader.archive.put = (key, ...rest) =>
+      key.includes('packs/') ? Promise.reject(new Error('full')) : put(key, ...rest);
+    await expect(leader.save()).rejects.toThrow('full');
+    leader.archive.put = put;
+    const bridged = leader.commit - 1;
+    leaveGap(leader);
+    const first = await leader.save();
+    expect(await leader.verifiedRanges()).toEqual([
+      [2, expect.toSatisfy((last) => last >= bridged)],
+      [first, leader.commit],
+    ]);
+    await forget(leader, null);
+    expect(await leader.verifiedRanges()).toEqual([[first, leader.commit]]);
+    const [, other] = await leader.histories();
+    expect(await copy.verifiedRanges(other)).toEqual([[2, copy.commit]]);
   });
 
   it('refuses an idle history that repeats its upload once a week', async () => {

@@ -252,7 +252,7 @@ function selectCurrent(
 }
 
 /** If histories of layout 2 descend from the target, their past stays. */
-function selectOldHistory({ old }: ClusterSurvey, { history, heirs }: OldHistory): Selection {
+function selectOldHistory({ old }: ClusterSurvey, { history, heirs, strayBridges }: OldHistory): Selection {
   const others = old.map((each) => each.history).filter((each) => each !== history);
   const shared = new Set(
     others.flatMap((each) => [...each.checkpoints, ...each.segments, ...each.recordKeys]),
@@ -262,9 +262,11 @@ function selectOldHistory({ old }: ClusterSurvey, { history, heirs }: OldHistory
   const checkpoints = history.checkpoints.filter((each) => !shared.has(each) && !isInherited(each));
   const uploadTimes = new Map(history.generations.flatMap(({ storedAt }) => [...storedAt]));
   const segments = history.segments.filter((each) => !shared.has(each) && !isInherited(lastEntryOf(each)));
+  const usedBridges = new Set(old.flatMap((each) => each.heirs).flatMap(({ bridges }) => bridges));
   return {
     parts: [history],
     steps: [
+      strayBridges.filter((each) => !usedBridges.has(each)).map(({ key }) => key),
       // From the end, so that the rest stays one path.
       segments.map(segmentKey).reverse(),
       ...checkpointSteps(history.generations, checkpoints, others.length + heirs.length > 0),
@@ -309,10 +311,14 @@ async function selectOldLayout(
   const isReplaced = (segment: Segment): boolean =>
     !kept.has(segment) && independent.some((each) => precedesEnd(lastEntryOf(segment), each));
   const checkpoints = generations.flatMap((each) => each.checkpoints).filter((each) => !kept.has(each));
+  const strayBridges = survey.old
+    .flatMap((each) => each.strayBridges)
+    .filter(({ name }) => replaced.some(({ history }) => history.passes(name)));
   return {
     parts: replaced.map(({ history }) => history),
     // The log links the checkpoints to their heir, so it goes after them.
     steps: [
+      strayBridges.map(({ key }) => key),
       ...checkpointSteps(generations, checkpoints, spared.length > 0),
       recordKeys.filter((key) => !kept.has(key)),
       segments.filter(isReplaced).map(segmentKey),

@@ -24,8 +24,10 @@ export interface JoinedHistory {
 /** A history of layout 1. */
 export interface OldHistory {
   readonly history: InferredHistory;
-  /** The histories of layout 2 that have a bridge on it. */
+  /** The histories of layout 2 whose bridges show that it is their past. */
   readonly heirs: readonly EpochHistory[];
+  /** The bridges on it that belong to no heir. They would make it a history's past once its rivals are deleted. */
+  readonly strayBridges: readonly Bridge[];
   /** True if an heir has recorded the end of layout 1, and this history has no later object. */
   readonly hasEnded: boolean;
 }
@@ -53,10 +55,12 @@ export async function surveyCluster(
   const inferred = await listInferredHistories(client, cluster, signal);
   const lines = findHistories(epochs, [...objectsOf(listing), ...answers]);
   const current = lines.map((line) => new EpochHistory(listing, line, lines));
+  const ancestors = new Map(current.map((each) => [each, findAncestors(each, inferred.histories)]));
   const old = inferred.histories.map((history): OldHistory => {
-    const heirs = current.filter((each) => bridgesOn(history, each).length > 0);
+    const heirs = current.filter((each) => ancestors.get(each)?.includes(history));
     const end = { index: endOfParts([history]).index, time: lastGroupTimeOf(history) };
-    return { history, heirs, hasEnded: heirs.some((each) => precedesEnd(end, each)) };
+    const strayBridges = current.flatMap((each) => (heirs.includes(each) ? [] : bridgesOn(history, each)));
+    return { history, heirs, strayBridges, hasEnded: heirs.some((each) => precedesEnd(end, each)) };
   });
   const joined = current
     .map((each) => join(each, old))
@@ -156,6 +160,34 @@ async function findOldCrossings(
       jumps: [],
     };
   }
+}
+
+/**
+ * Returns the old histories that are the past of `current`. After a gap, the old log with a bridge can fit several histories with different
+ * pasts. Only a further bridge decides between those. Without one, none is returned.
+ */
+function findAncestors(current: EpochHistory, histories: readonly InferredHistory[]): InferredHistory[] {
+  const candidates = histories.flatMap((history) => {
+    const bridges = bridgesOn(history, current);
+    const last = bridges.at(-1);
+    return last === undefined ? [] : [{ history, index: last.index, count: bridges.length }];
+  });
+  const [best] = candidates.toSorted((a, b) => b.index - a.index || b.count - a.count);
+  if (best === undefined) return [];
+  const agreeing = candidates.filter(
+    ({ history, index }) =>
+      history === best.history || haveSameObjects(history.upTo(index), best.history.upTo(index)),
+  );
+  const isDisputed = candidates.some(
+    (each) => !agreeing.includes(each) && each.index === best.index && each.count === best.count,
+  );
+  return isDisputed ? [] : agreeing.map(({ history }) => history);
+}
+
+function haveSameObjects(a: HistoryPart, b: HistoryPart): boolean {
+  const own = new Set([...a.checkpoints, ...a.segments]);
+  const other = [...b.checkpoints, ...b.segments];
+  return other.length === own.size && other.every((each) => own.has(each));
 }
 
 /**
