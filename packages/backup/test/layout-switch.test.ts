@@ -23,6 +23,20 @@ async function layoutOf({ writer }: Leader, mayWait = true): Promise<number | nu
   return writer.status.layout;
 }
 
+/** Lets the store refuse these requests for the matching keys or prefixes, until the returned function is called. */
+function deny({ archive }: Leader, pattern: RegExp, ...methods: ('list' | 'get' | 'put' | 'delete')[]) {
+  const spies = methods.map((method) => {
+    const allowed = archive[method].bind(archive) as (...args: unknown[]) => never;
+    return vi.spyOn(archive, method).mockImplementation((key: string, ...rest: unknown[]) => {
+      if (pattern.test(key)) throw new SmaltiError('ARCHIVE_FAILED', 'access denied');
+      return allowed(key, ...rest);
+    });
+  });
+  return (): void => {
+    for (const spy of spies) spy.mockRestore();
+  };
+}
+
 describe('the choice of the layout', () => {
   it('is 1 until the last member is upgraded, even on request', async () => {
     const leader = new Leader(undefined, { isRequested: true });
@@ -103,6 +117,54 @@ describe('the choice of the layout', () => {
     const { manifest } = leader.checkpoints.at(-1) as Checkpoint;
     const source = await chunkArchive(leader.client).open(CLUSTER, manifest.root, signal, () => {});
     expect(source.plan([manifest.root], Infinity)).toHaveLength(1);
+  });
+
+  it.each([
+    ['put', false],
+    ['get', false],
+    ['put', true],
+    ['get', true],
+  ] as const)('is 1 while the store refuses %s under v2/ (requested: %s)', async (method, isRequested) => {
+    const leader = await upgrade(undefined, { isRequested });
+    const allow = deny(leader, /^v2\//, method);
+    await leader.save();
+    expect([leader.epochs, leader.keys(/^v2/), leader.writer.status.waitsFor]).toEqual([
+      [],
+      [],
+      expect.stringContaining('access denied'),
+    ]);
+    allow();
+    leader.now += HOUR;
+    expect([await layoutOf(leader), leader.keys(/^v2/)]).toEqual([2, []]);
+  });
+
+  it('leaves no key that older releases refuse, if the check of the access cannot clean up', async () => {
+    const leader = await upgrade();
+    deny(leader, /^v2\//, 'get', 'delete');
+    await leader.save();
+    expect([leader.writer.status.layout, leader.keys(/^v2\/[0-9a-f]{32}\//)]).toEqual([1, []]);
+    expect(await leader.verifiedRanges()).toEqual([[2, leader.commit]]);
+  });
+
+  it('is 2 in a store that refuses deletions', async () => {
+    const leader = await upgrade();
+    deny(leader, /^/, 'delete');
+    expect(await layoutOf(leader)).toBe(2);
+  });
+
+  it('is 2 on request if the credentials cover only the folders of the cluster', async () => {
+    const leader = await upgrade(undefined, { isRequested: true });
+    deny(leader, new RegExp(`^(?!\\w+/${CLUSTER}/)`), 'list', 'get', 'put', 'delete');
+    expect(await layoutOf(leader)).toBe(2);
+  });
+
+  it('is 1 while a history record is unreadable, so that the log is still uploaded', async () => {
+    const leader = await upgrade();
+    const allow = deny(leader, /histories-1/, 'get');
+    await leader.flush();
+    allow();
+    expect(leader.writer.status.waitsFor).toMatch('access denied');
+    expect(await leader.verifiedRanges()).toEqual([[2, leader.commit]]);
   });
 
   it.each([1, 5])('is 1 on a copy whose original has archived %i more entries', async (count) => {
@@ -250,6 +312,27 @@ describe('the handover', () => {
     expect(await suggestsAfter(HOUR)).toBe(true);
     leader.lose(OLD_KEY);
     expect(await suggestsAfter(0)).toBe(false);
+  });
+
+  it('needs no access to layout 1 once it has ended', async () => {
+    const first = await upgrade();
+    await first.save();
+    first.lose(OLD_KEY);
+    const allow = deny(first, OLD_KEY, 'list', 'get', 'put', 'delete');
+    first.now += 8 * DAY;
+    await first.check();
+    const next = first.elect();
+    await next.save();
+    await next.check();
+    allow();
+    expect((await next.verifiedRanges()).at(-1)?.[1]).toBe(next.commit);
+  });
+
+  it('is not skipped because layout 1 cannot be listed', async () => {
+    const leader = await upgrade(undefined, { isRequested: true });
+    await leader.switchLayout();
+    deny(leader, OLD_KEY, 'list');
+    await expect(leader.save()).rejects.toThrow('access denied');
   });
 
   it('serves a catch-up from either layout', async () => {

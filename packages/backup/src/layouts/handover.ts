@@ -1,4 +1,4 @@
-import type { Manifest } from '@smalti/core';
+import { type Manifest, SmaltiError } from '@smalti/core';
 import type { EpochKeeper } from '../ancestry/epoch-keeper.ts';
 import {
   bridgeKey,
@@ -12,7 +12,7 @@ import { Line } from '../ancestry/lines.ts';
 import type { ArchiveClient } from '../archive/archive-client.ts';
 import { manifestKey } from '../archive/layout.ts';
 import { shortName } from '../archive/log-layout.ts';
-import { listOldObjects } from './location.ts';
+import { listOldObjects, requireRefusal } from './location.ts';
 import { surveyCluster } from './reader.ts';
 
 /** How often a leader lists both layouts while old objects remain after their retention period. */
@@ -59,7 +59,9 @@ export class Handover {
     const index = this.#leadership.ancestry.current()?.index ?? 0;
     const isInTerm = await this.#leadership.isInTerm({ index });
     if (!isInTerm && index < this.#endAhead) return false;
-    if ((await listOldObjects(client, cluster, signal)).length === 0) return true;
+    // The credentials need not cover layout 1 if layout 2 shows that no handover is needed.
+    const old = await listOldObjects(client, cluster, signal).catch(requireRefusal);
+    if (!(old instanceof SmaltiError) && old.length === 0) return true;
     const { checkpoints, bridges, ends } = await listObjects(client, cluster, signal);
     const line = this.#keeper.ownLine();
     const end = ends.findLast((each) => line?.contains(each));
@@ -74,9 +76,10 @@ export class Handover {
       if (this.#endAhead > 0) return false;
     }
     // A history that has a checkpoint but no bridge began in layout 2, so the old objects are not its past.
-    this.needsCheckpoint =
+    const isNeeded =
       bridges.some((each) => line?.contains(each)) || !checkpoints.some((each) => line?.contains(each));
-    this.writesOldLog = this.needsCheckpoint;
+    if (isNeeded && old instanceof SmaltiError) throw old;
+    [this.needsCheckpoint, this.writesOldLog] = [isNeeded, isNeeded];
     return true;
   }
 
@@ -117,6 +120,17 @@ export class Handover {
 
   /** Updates `mayForgetOld`. The end must be older than `retentionMs` by this node's clock and by the store's. */
   async checkOldObjects(retentionMs: number, signal: AbortSignal): Promise<void> {
+    try {
+      await this.#surveyOldObjects(retentionMs, signal);
+    } catch (error) {
+      // No backup depends on the old objects any longer, so the nodes may have lost their access to them.
+      requireRefusal(error);
+      this.#expiredKey = null;
+      this.#nextSurveyAt = this.#client.ports.clock.now() + SURVEY_EVERY_MS;
+    }
+  }
+
+  async #surveyOldObjects(retentionMs: number, signal: AbortSignal): Promise<void> {
     const client = this.#client;
     const { clock } = client.ports;
     if (this.#expiredKey !== null && !(await client.has(this.#expiredKey, signal))) this.#expiredKey = null;

@@ -1,5 +1,6 @@
 /* One key of layout 2 makes the releases up to 0.6.0 refuse a whole location. So a cluster does not switch while others may need them. */
 import { type ArchiveObject, type ClusterId, SmaltiError } from '@smalti/core';
+import { clusterFolder, PLACEHOLDER_BODY } from '../ancestry/epoch-objects.ts';
 import type { ArchiveClient } from '../archive/archive-client.ts';
 import { endOfParts, lastGroupTimeOf } from '../download/history-part.ts';
 import type { LogSource } from '../upload/segment-upload.ts';
@@ -7,7 +8,7 @@ import { surveyCluster } from './reader.ts';
 
 const CLUSTER_FOLDER_PATTERN = /^(v1|v2|log)\/([0-9a-f]{32})\//;
 /** A writer of layout 1 counts as running for at least this long after its last object. */
-export const MIN_ACTIVE_MS: number = 25 * 3_600_000;
+const MIN_ACTIVE_MS = 25 * 3_600_000;
 
 export async function listOldObjects(
   client: ArchiveClient,
@@ -20,6 +21,12 @@ export async function listOldObjects(
   ];
 }
 
+/** Returns `error` if it is a failure of the store that a retry cannot mend, and throws it otherwise. */
+export function requireRefusal(error: unknown): SmaltiError {
+  if (!(error instanceof SmaltiError) || error.retryable) throw error;
+  return error;
+}
+
 /** Throws unless `error` is a refusal that spares the cluster's folders of layout 1. Such narrow credentials must not stop its backups. */
 export async function requireOldAccess(
   client: ArchiveClient,
@@ -27,8 +34,29 @@ export async function requireOldAccess(
   error: unknown,
   signal: AbortSignal,
 ): Promise<void> {
-  if (!(error instanceof SmaltiError) || error.retryable) throw error;
+  requireRefusal(error);
   await listOldObjects(client, cluster, signal);
+}
+
+/**
+ * Writes and reads an object under `v2/`, and returns the store's refusal or null. Backups need no right to delete, so that object may stay.
+ * @param isRequested true if the operator has given up the older releases. Only then does the object lie in the cluster's folder, to which
+ * credentials can be limited. Those releases ignore it outside that folder.
+ */
+export async function findRefusalOfNewLayout(
+  client: ArchiveClient,
+  cluster: ClusterId,
+  isRequested: boolean,
+  signal: AbortSignal,
+): Promise<SmaltiError | null> {
+  const key = isRequested ? `${clusterFolder(cluster)}access-check` : `v2/access-check-${cluster}`;
+  try {
+    await client.put(key, PLACEHOLDER_BODY, signal);
+    await client.has(key, signal).finally(() => client.delete(key, signal).catch(() => {}));
+    return null;
+  } catch (error) {
+    return requireRefusal(error);
+  }
 }
 
 /**
@@ -60,8 +88,12 @@ export async function findOtherWriter(
   const since = (storedAt.get(source.cluster) ?? 0) - activeMs;
   const [other] = [...storedAt].find(([cluster, time]) => cluster !== source.cluster && time >= since) ?? [];
   if (other !== undefined) return `cluster ${other} also uses this location`;
-  const hasCopy = storedAt.has(source.cluster) && (await hasActiveCopy(client, source, activeMs, signal));
-  return hasCopy ? 'a copy of this cluster also uses this location' : null;
+  try {
+    const hasCopy = storedAt.has(source.cluster) && (await hasActiveCopy(client, source, activeMs, signal));
+    return hasCopy ? 'a copy of this cluster also uses this location' : null;
+  } catch (error) {
+    return `a copy of this cluster may use this location, which cannot be read (${requireRefusal(error).message})`;
+  }
 }
 
 /** Returns true if layout 1 has a recent history that is not this node's, as when an upgrade is rehearsed on a copy of a volume. */

@@ -11,11 +11,11 @@ import { CheckpointUploader, type Upload, type UploaderOptions } from '../upload
 import { DAY_MS, DEFAULT_RETENTION } from '../upload/retention.ts';
 import type { LogSource } from '../upload/segment-upload.ts';
 import { Handover } from './handover.ts';
-import { findOtherWriter, listOldObjects, requireOldAccess } from './location.ts';
+import { findOtherWriter, findRefusalOfNewLayout, listOldObjects, requireOldAccess } from './location.ts';
 
 /** A new leader waits this long for the switch to become possible, so that a new cluster writes no object of layout 1. */
 const SWITCH_WAIT_MS = 10_000;
-/** How often a leader inspects a location that another writer keeps in layout 1. */
+/** How often a leader inspects a location that another writer or a refusal keeps in layout 1. */
 const INSPECT_EVERY_MS = 3_600_000;
 
 export interface ArchiveWriterOptions extends UploaderOptions {
@@ -48,7 +48,7 @@ export class ArchiveWriter {
   #waitsFor: string | null = null;
   #hasEpochs: boolean | undefined;
   #hasOldObjects: boolean | undefined;
-  #inspection: { readonly at: number; readonly otherWriter: string | null } | null = null;
+  #inspection: { readonly at: number; readonly obstacle: string | null } | null = null;
   /** During a handover, the upload of a checkpoint uploads the log too, so the calls need a queue. */
   #logQueue: Promise<unknown> = Promise.resolve();
 
@@ -131,8 +131,7 @@ export class ArchiveWriter {
       this.#client.ports.clock.now() < this.#waitsUntil
     ) {
       if (obstacle.kind === 'unapplied') return false;
-      this.#hasOldObjects ??= (await listOldObjects(this.#client, source.cluster, signal)).length > 0;
-      if (!this.#hasOldObjects) return false;
+      if (!(await this.#usesOldLayout(signal))) return false;
     }
     this.#layout = 1;
     return false;
@@ -160,25 +159,35 @@ export class ArchiveWriter {
           kind: blockers.some(({ reason }) => reason === 'old') ? 'lasting' : 'brief',
         };
     }
-    const other = this.#hasEpochs || this.#options.isRequested ? null : await this.#findOtherWriter(signal);
-    if (other !== null) {
-      const reason = `${other}, and releases up to 0.6.0 cannot restore from a location with layout 2; set --archive-layout 2 once none of them needs it`;
-      return { reason, kind: 'lasting' };
-    }
+    const at = this.#client.ports.clock.now();
+    if (this.#inspection === null || at - this.#inspection.at >= INSPECT_EVERY_MS)
+      this.#inspection = { at, obstacle: await this.#inspectLocation(hasSwitched, signal) };
+    if (this.#inspection.obstacle !== null) return { reason: this.#inspection.obstacle, kind: 'lasting' };
     const failure = hasSwitched ? null : await leadership.propose('switchLayout', signal);
     return failure === null ? null : { reason: `the switch was not committed: ${failure}`, kind: 'brief' };
   }
 
-  async #findOtherWriter(signal: AbortSignal): Promise<string | null> {
-    const at = this.#client.ports.clock.now();
-    if (this.#inspection === null || at - this.#inspection.at >= INSPECT_EVERY_MS) {
-      const { source } = this.#leadership;
-      this.#inspection = {
-        at,
-        otherWriter: await findOtherWriter(this.#client, source, this.#options.everyMs, signal),
-      };
-    }
-    return this.#inspection.otherWriter;
+  /** Returns the reason why this location cannot take layout 2, or null. */
+  async #inspectLocation(hasSwitched: boolean, signal: AbortSignal): Promise<string | null> {
+    const [client, { source }, { isRequested, everyMs }] = [this.#client, this.#leadership, this.#options];
+    const other =
+      this.#hasEpochs || isRequested ? null : await findOtherWriter(client, source, everyMs, signal);
+    if (other !== null)
+      return `${other}, and releases up to 0.6.0 cannot restore from a location with layout 2; set --archive-layout 2 once none of them needs it`;
+    // The switch cannot be undone, so it must not stop backups that work in layout 1.
+    if (hasSwitched || !(await this.#usesOldLayout(signal))) return null;
+    const refusal = await findRefusalOfNewLayout(client, source.cluster, isRequested, signal);
+    return (
+      refusal &&
+      `the store refuses objects under v2/ (${refusal.message}); give the nodes the same permissions there as under v1/`
+    );
+  }
+
+  async #usesOldLayout(signal: AbortSignal): Promise<boolean> {
+    if (this.#layout === 1) return true;
+    const { cluster } = this.#leadership.source;
+    this.#hasOldObjects ??= (await listOldObjects(this.#client, cluster, signal)).length > 0;
+    return this.#hasOldObjects;
   }
 
   async #uploadCheckpoint(upload: Upload): Promise<ArchivedCheckpoint> {
