@@ -16,7 +16,7 @@ export interface KindFacts {
   /** The Smalti packages that the plugin needs besides the contracts, and those that only its tests need. */
   readonly needs: readonly string[];
   readonly testsNeed: readonly string[];
-  /** The oldest version of `@smalti/core` that has what the template uses. The default is 0.1.0. */
+  /** The oldest version of `@smalti/core` that has what the template and its `needs` use. The default is 0.1.0. */
   readonly oldestCore?: string;
   /** The page in `@smalti/core` that explains this kind. */
   readonly guide: string;
@@ -42,6 +42,7 @@ export const KINDS: Readonly<Record<PluginKind, KindFacts>> = {
   'state-sync': {
     title: 'how a node catches up',
     example: 'mirror',
+    oldestCore: '0.1.6',
     needs: ['@smalti/sync-kit'],
     testsNeed: ['@smalti/compliance'],
     guide: 'docs/toolkit/state-sync.md',

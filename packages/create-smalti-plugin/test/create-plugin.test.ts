@@ -34,6 +34,13 @@ it.each(oneIn(4, kinds))('creates a %s that passes its suite', async (kind) => {
   expect(readFileSync(join(folder, 'README.md'), 'utf8')).toContain(`# @me/my-${kind}\n`);
 });
 
+it('requires the core that sync-kit needs for a state-sync', () => {
+  const folder = createPlugin({ kind: 'state-sync', place: 'with-sync-kit', cwd: scratch });
+  const { peerDependencies } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
+  // Until release 0.7.0, the additions of core 0.1.6 carry the version 0.1.5.
+  expect(peerDependencies['@smalti/core']).toMatch(/^\^0\.1\.[56]$/);
+});
+
 it.runIf(THOROUGH)(
   'creates a storage that passes its suite in a child process that is killed',
   { timeout: 300_000 },
