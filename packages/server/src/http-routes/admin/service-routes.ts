@@ -78,13 +78,16 @@ function callRoute(kind: 'command' | 'query', plural: 'commands' | 'queries', an
       const hooks = requireService(service);
       const name = context.req.param('name') ?? '';
       const options = { timeoutMs: parseTimeout(context) };
+      // The address is gone once the caller has disconnected.
+      const by = describeCaller(context);
+      // The service cannot describe itself before it has joined its group.
+      await awaitGroup(service);
       // With misplaced quotes on the command line, the name contains the input.
       const isDeclared = hooks.describe()[plural].includes(name);
-      // The address is gone once the caller has disconnected.
       const order = {
         order: 'calls',
         detail: `${kind} ${isDeclared ? encodeTextKey(name) : '(undeclared)'}`,
-        by: describeCaller(context),
+        by,
       } as const;
       const input = parseInput(await readBody(context, maxBodyBytes), fromTagged);
       let outcome = 'done';
