@@ -1,14 +1,19 @@
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
+import { chunkSourceOf, writeBackup } from '@smalti/backup';
 import { defineMachine, defineService } from '@smalti/machine';
 import { holdCommand } from '@smalti/machine/offline';
+import { nodeHasher } from '@smalti/platform-node';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { runDump } from '../../src/backup/run-dump.ts';
 import { runRestore } from '../../src/backup/run-restore.ts';
 import { BackupFile } from '../../src/backup-file/backup-file.ts';
+import { NewNode } from '../../src/data-directory/new-node.ts';
+import { rootOfDump, storeRows } from '../../src/dump/dump-checkpoint.ts';
 import { writeDump } from '../../src/dump/dump-format.ts';
 import { DumpReader } from '../../src/dump/dump-reader.ts';
 import { RowSorter } from '../../src/dump/row-sorter.ts';
@@ -96,26 +101,91 @@ describe('smalti restore of a dump', () => {
     rmSync(folder, { recursive: true });
   });
 
+  const keys = { keys: [Buffer.from('the key of the new group')], exposed: false, doubt: null };
+  const node = { id: 'n1', listen: '', address: '', network: 'smalti', keyFile: 'key' };
+  const restoreSettings = () => ({
+    ...node,
+    data: join(folder, 'new', 'data'),
+    file: '-',
+    json: false,
+    machine: defineService(declaration),
+  });
+
   async function restore(
     dump: string,
     changes: Partial<RestoreSettings> = {},
     interrupt?: () => AbortSignal,
   ) {
-    const node = {
-      data: join(folder, 'new', 'data'),
-      id: 'n1',
-      listen: '',
-      address: '',
-      network: 'smalti',
-      keyFile: 'key',
-    };
-    const settings = { ...node, file: '-', json: false, machine: defineService(declaration), ...changes };
-    const keys = { keys: [Buffer.from('the key of the new group')], exposed: false, doubt: null };
+    const settings = { ...restoreSettings(), ...changes };
     const printed: string[] = [];
     const print = (text: string): void => void printed.push(text);
     await runRestore(settings, keys, { out: print, error: print }, pipe(dump), interrupt);
     return printed.join('');
   }
+
+  /** Loads a dump into a checkpoint, and returns the path of that checkpoint's backup. */
+  async function backupOf(dump: string): Promise<string> {
+    const file = await BackupFile.openInput('-', pipe(dump));
+    const reader = new DumpReader(file, () => {});
+    const target = await NewNode.make(join(folder, 'log'), { ...restoreSettings(), data: folder }, keys.keys);
+    try {
+      const root = rootOfDump(await reader.readHeader());
+      await reader.readRows();
+      const { manifest } = await storeRows(target, root, reader.sortedRows(), () => {});
+      const path = join(folder, 'backup');
+      await writeFile(
+        path,
+        writeBackup({ manifest, parts: chunkSourceOf(target.store), hasher: nodeHasher }),
+      );
+      return path;
+    } finally {
+      for (const each of [target, reader, file]) await each.close();
+    }
+  }
+
+  /** Returns the dump of a backup, and what the command has written to standard error. */
+  async function dumpBackup(backup: string) {
+    const [file, errors] = [join(folder, 'dump.jsonl'), [] as string[]];
+    const output = { out() {}, error: (text: string) => void errors.push(text) };
+    await runDump({ file, from: { file: backup }, force: false, json: false }, output);
+    return { dump: readFileSync(file, 'utf8'), error: errors.join('') };
+  }
+
+  /** Lets a minute pass between any two readings of the clock, so that every report of progress is due. */
+  function slowDown(): void {
+    let now = 0;
+    vi.spyOn(performance, 'now').mockImplementation(() => (now += 60_000));
+  }
+
+  /** Returns a dump whose map `cards` has these values. */
+  function dumpOf(values: readonly unknown[]): string {
+    const rows = values.map((value, i) => ({ map: 'cards', key: String(i).padStart(4, '0'), value }));
+    const lines = [...rows, { end: true, counts: { cards: rows.length } }].map((each) =>
+      JSON.stringify(each),
+    );
+    return `${[LINES[0], ...lines].join('\n')}\n`;
+  }
+
+  /** This dump is read and written in several pieces. */
+  const large = dumpOf(Array(40).fill('x'.repeat(50_000)));
+
+  it('reports its progress', async () => {
+    slowDown();
+    expect(await restore(large)).toMatch(/^reading the dump: \d+ %$.*^storing rows: 50 %$/ms);
+  });
+
+  it('reports the progress of smalti dump', async () => {
+    const backup = await backupOf(large);
+    slowDown();
+    expect((await dumpBackup(backup)).error).toMatch(/^verifying: \d+ %$.*^writing rows: [1-9]\d? %$/ms);
+  });
+
+  it('keeps NaN, the infinities and -0 for the next dump', async () => {
+    const numbers = ['NaN', 'Infinity', '-Infinity', '-0'].map(($number) => ({ $number }));
+    const given = dumpOf([...numbers, { nested: numbers }]);
+    const { dump } = await dumpBackup(await backupOf(given));
+    expect(dump.split('\n').slice(1)).toEqual(given.split('\n').slice(1));
+  });
 
   it('names the due tasks and the hold', async () => {
     expect(await restore(SAMPLE)).toMatch(
