@@ -1,6 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { noopMachine, type PluginDescriptor, PluginMismatch } from '../src/index.ts';
-import { checkDescriptor } from '../src/internal.ts';
+import {
+  checkDescriptor,
+  checkMachineDescriptor,
+  SERVICE,
+  SERVICE_CONTRACT_VERSION,
+} from '../src/internal.ts';
 
 const plugin: PluginDescriptor = {
   name: 'smalti-storage-tape',
@@ -37,5 +42,19 @@ describe('plugin descriptors', () => {
     expect(message).toContain('@smalti/core supports log-store 1');
     expect(message).toContain(advice);
     if (descriptor !== undefined) expect(message).toContain('smalti-storage-tape 2.3.4');
+  });
+});
+
+describe('the descriptor of a service', () => {
+  const check = (contractVersion: number) => () => {
+    const descriptor = { ...noopMachine().descriptor, contractVersion, [SERVICE]: true };
+    checkMachineDescriptor(descriptor);
+  };
+
+  it('is accepted from the same release', () => expect(check(SERVICE_CONTRACT_VERSION)).not.toThrow());
+
+  it('is refused from another release, naming the package to upgrade', () => {
+    expect(check(SERVICE_CONTRACT_VERSION - 1)).toThrow(/upgrade .*@smalti\/machine/);
+    expect(check(SERVICE_CONTRACT_VERSION + 1)).toThrow(/upgrade .*@smalti\/raft/);
   });
 });

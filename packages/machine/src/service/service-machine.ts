@@ -9,6 +9,7 @@ import {
   type ReadSetShare,
   type RoundCall,
   SERVICE,
+  SERVICE_CONTRACT_VERSION,
   type ServiceHooks,
   type ServiceHost,
   type ServiceStats,
@@ -57,8 +58,6 @@ import { applyWrites } from './write-set.ts';
 
 /** The first logged writes store this key, so that no later declaration can make the replicas run handlers again. */
 export const SWITCH_KEY = `${HIDDEN_PREFIX}service\0`;
-/** A Raft package that knows no services refuses this contract version. It would otherwise log calls that never run. */
-const SERVICE_CONTRACT_VERSION = 2;
 const MAX_PAGE_BYTES = 1024 * 1024;
 
 interface Attachment {

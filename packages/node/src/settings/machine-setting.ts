@@ -3,6 +3,7 @@ import { type AnyStateMachine, PluginMismatch } from '@smalti/core';
 import {
   CheckedMachine,
   checkMachineDescriptor,
+  isMarkedAsService,
   isThenable,
   machineError,
   versionsOf,
@@ -114,7 +115,8 @@ function newKeyspace(): AnyStateMachine {
 async function inspectMachine(create: MachineFactory): Promise<DeclaredMachine> {
   const machine = createMachine(create);
   try {
-    checkMachineDescriptor(machine.descriptor);
+    // A declaration needs no hooks, so offline commands also accept a service of another release.
+    if (!isMarkedAsService(machine.descriptor)) checkMachineDescriptor(machine.descriptor);
     return declarationOf(machine, machine.descriptor.name);
   } finally {
     await CheckedMachine.of(machine).close();

@@ -1,6 +1,7 @@
 import type { CallOptions, ReadOptions } from '@smalti/collections';
 import { type Cursor, RejectCommand, SmaltiError, toGroupId, toNetworkId } from '@smalti/core';
 import {
+  checkMachineDescriptor,
   checkOptions,
   diagnosticsOf,
   loneHost,
@@ -89,6 +90,7 @@ export class TestService<Commands, Queries> {
     this.now = Number(now);
     this.#simulation = new Simulation({ seed, wallStart: this.now });
     this.#machine = service();
+    checkMachineDescriptor(this.#machine.descriptor);
     this.#hooks = serviceOf(this.#machine) as ServiceHooks;
     const { ports } = this.#simulation.node('service');
     const realClock = nodePlatform().clock;

@@ -5,6 +5,7 @@ import {
   INPUT_CHECK,
   type RoundCall,
   SERVICE,
+  SERVICE_CONTRACT_VERSION,
   type ServiceHooks,
   type ServiceHost,
   serviceOf,
@@ -22,7 +23,11 @@ const turns = () => ({ isPaused: () => false, waitMs: () => null });
 
 /** The leader replaces each word with an entry that names the position, the time and the state for which it was prepared. */
 class WordService {
-  readonly descriptor = { ...noopMachine().descriptor, contractVersion: 2, [SERVICE]: true };
+  readonly descriptor = {
+    ...noopMachine().descriptor,
+    contractVersion: SERVICE_CONTRACT_VERSION,
+    [SERVICE]: true,
+  };
   readonly signature = 'test/words/1';
   readonly commands = { ...textCodec, [SERVICE]: true, [INPUT_CHECK]() {} };
   readonly queries = textCodec;
@@ -30,6 +35,8 @@ class WordService {
   readonly [SERVICE] = this;
   readonly logsWrites = true;
   readonly turns = turns;
+  readonly hasRepetitions = () => false;
+  readonly runningActions = () => [];
   readonly words: string[] = [];
   /** The words that have run in each round. */
   readonly rounds: string[][] = [];
@@ -382,6 +389,6 @@ describe('a group with a service', () => {
   });
 
   it('fails the descriptor check that older Raft packages call', () => {
-    expect(() => checkDescriptor(new WordService().descriptor, 'state-machine')).toThrow('state-machine 2');
+    expect(() => checkDescriptor(new WordService().descriptor, 'state-machine')).toThrow('state-machine 3');
   });
 });

@@ -1,6 +1,11 @@
 // These hooks connect a replica from `defineService` to Raft and to the servers, which do not import its code.
 
-import { CONTRACTS, checkDescriptor, type PluginDescriptor } from '../../contracts/descriptor.ts';
+import {
+  CONTRACTS,
+  checkDescriptor,
+  type PluginDescriptor,
+  PluginMismatch,
+} from '../../contracts/descriptor.ts';
 import type { ApplyContext } from '../../contracts/machine/state-machine.ts';
 import type { SmaltiError } from '../../errors/smalti-error.ts';
 import type { SessionKey } from '../../formats/session-key.ts';
@@ -12,6 +17,11 @@ import type { DefinedCall } from './machine-hooks.ts';
 
 /** A replica has its {@link ServiceHooks} under this key. Its descriptor and its command codec have `true` there, which reveals a wrapper. */
 export const SERVICE = Symbol.for('smalti.machine.service');
+/**
+ * A service declares this contract version, and a node runs no service with another one, because the two can come from different releases.
+ * Raise it in each release that changes the interfaces in this file. It is neither stored nor sent. Release 0.6.0 has version 2.
+ */
+export const SERVICE_CONTRACT_VERSION = 3;
 /** A client that knows only the type of a service sends this text in place of a signature. */
 export const ANY_SERVICE = 'a service from defineService';
 
@@ -277,10 +287,10 @@ export interface TaskHooks {
   lead(leadership: Leadership): void;
   /** Leader only: returns the group time at which the next task is due, infinity if there is none, or 0 while one is in flight. */
   nextTaskAt(): number;
-  /** Leader only: lists the tasks of actions from their claims to their recorded results. A service of release 0.6.0 lacks it. */
-  runningActions?(): readonly { readonly key: string }[];
+  /** Leader only: lists the tasks of actions from their claims to their recorded results. */
+  runningActions(): readonly { readonly key: string }[];
   /** Returns true if the service declares repeating tasks, which need calendar time. */
-  hasRepetitions?(): boolean;
+  hasRepetitions(): boolean;
   /** Lists and controls tasks through a handle of the group, as the service's definition does. */
   scheduled(group: {
     execute(command: unknown): Promise<{ readonly result: unknown }>;
@@ -329,13 +339,25 @@ export function isMarkedAsService(part: object | undefined): boolean {
 }
 
 /**
- * Checks the descriptor of a state machine, which may be a service. A service declares version 2 of the contract, and `checkDescriptor`
- * must keep refusing that: older Raft packages, which would run no handler, call that function in this package.
+ * Checks the descriptor of a state machine, which may be a service. `checkDescriptor` must keep refusing the contract version of a service:
+ * older Raft packages, which would run no handler, call that function in this package.
  *
  * @throws PluginMismatch
  */
 export function checkMachineDescriptor(descriptor: PluginDescriptor | undefined): void {
-  const isService = descriptor?.contractVersion === 2 && isMarkedAsService(descriptor);
   const contractVersion = CONTRACTS['state-machine'];
-  checkDescriptor(isService ? { ...descriptor, contractVersion } : descriptor, 'state-machine');
+  if (descriptor === undefined || !isMarkedAsService(descriptor))
+    checkDescriptor(descriptor, 'state-machine');
+  else if (descriptor.contractVersion !== SERVICE_CONTRACT_VERSION) throw serviceMismatch(descriptor);
+  else checkDescriptor({ ...descriptor, contractVersion }, 'state-machine');
+}
+
+function serviceMismatch(descriptor: PluginDescriptor): PluginMismatch {
+  const { name, contractVersion } = descriptor;
+  const advice =
+    contractVersion < SERVICE_CONTRACT_VERSION
+      ? 'upgrade the package that defines it (smalti or @smalti/machine)'
+      : 'upgrade the package that runs it (such as smalti or @smalti/raft)';
+  const text = `the service ${name} comes from another release of Smalti: it has contract version ${contractVersion}, but version ${SERVICE_CONTRACT_VERSION} is needed; ${advice}`;
+  return new PluginMismatch('PLUGIN_MISMATCH', text, { details: { descriptor, wanted: 'state-machine' } });
 }
