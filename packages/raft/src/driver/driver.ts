@@ -332,8 +332,10 @@ export class Driver implements Consensus {
   /** Adds the time of sending, which may be long after the engine created the message. */
   #withSendTime(message: Message): Message {
     switch (message.type) {
-      case 'heartbeat':
-        return this.#engine.agreesOnTime ? { ...message, time: this.groupTime } : message;
+      case 'heartbeat': {
+        const time = this.#engine.timeToAnnounce(this.#clock.now(), this.#clock.wallNow());
+        return time === null ? message : { ...message, time };
+      }
       case 'heartbeat-reply':
       case 'vote-reply': {
         const clock = Math.max(1, Math.floor(this.#clock.wallNow()));

@@ -54,8 +54,14 @@ import { prune, recordAnchor } from './sync-session/anchors.ts';
 import { beginRepair, endRepair, install, installRefusal } from './sync-session/install.ts';
 import { appendCommitted, commitInSession, finishSession } from './sync-session/session-requests.ts';
 import { dueCalendarLead } from './time/calendar.ts';
-import { clockJumped, groupTime, knowsTime, votersSendClocks } from './time/group-time.ts';
-import { absorbDrift, clockStepMs, noteLastStamp, reportAppended } from './time/time-jumps.ts';
+import { clockJumped, groupTime, knowsTime } from './time/group-time.ts';
+import {
+  absorbDrift,
+  clockStepMs,
+  mayAnnounceTime,
+  noteLastStamp,
+  reportAppended,
+} from './time/time-jumps.ts';
 import { createEngineView, createSessionView, type EngineView, type SessionView } from './view.ts';
 
 /** The consensus rules, without I/O, clocks or promises. Equal options and inputs give equal effects, which the driver executes. */
@@ -222,9 +228,9 @@ export class Engine {
     return knowsTime(this.#core, now);
   }
 
-  /** Leader only: true if group time does not depend on this node's clock alone, and so may be announced. */
-  get agreesOnTime(): boolean {
-    return votersSendClocks(this.#core);
+  /** Leader only: returns the group time for a heartbeat that is sent now, or null if the followers must not adopt it. */
+  timeToAnnounce(now: number, wall: number): number | null {
+    return mayAnnounceTime(this.#core, now, wall) ? this.groupTime(now, wall) : null;
   }
 
   /** Returns the last entry of an earlier term, or null if the log has none, as after a compaction. */

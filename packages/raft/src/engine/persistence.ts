@@ -36,6 +36,7 @@ export function nextStamp(core: Core): number {
   const stamp = groupTime(core, core.now, core.wall);
   const { jumpMs, hasTick } = stageJumpTick(core, stamp);
   if (jumpMs > 0 && !hasTick) stageDraft(core, draftRecord({ type: 'clock', jumpMs, lead: null }), stamp);
+  if (jumpMs > 0) core.clocks.stepIndex = core.log.last.index;
   return stamp;
 }
 
@@ -48,6 +49,7 @@ export function stageElection(core: Core): number {
   const { jumpMs } = stageJumpTick(core, stamp);
   const random = identity.randomBytes(RECORD_RANDOM_BYTES);
   stageDraft(core, draftRecord({ type: 'term', jumpMs, random, host: identity.host }), stamp);
+  core.clocks.stepIndex = core.log.last.index;
   return stamp;
 }
 

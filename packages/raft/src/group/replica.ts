@@ -136,6 +136,7 @@ export class Replica implements ReplicaComponents {
       awaitVotersMs: awaitVotersMs(timing),
       logsTimeJumps: options.machine.timeJumped !== undefined,
       clockUse: () => this.ancestry.clockUse,
+      logHasEpochs: () => this.ancestry.logHasEpochs,
       identity,
       leasesAreOrphaned: options.leasesAreOrphaned === true,
       isAlone: ownCluster.isBootstrappedAlone,

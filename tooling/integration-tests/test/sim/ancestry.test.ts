@@ -1,12 +1,20 @@
 import type { Ancestry } from '@smalti/core/internal';
 import { ancestryOf } from '@smalti/raft/internal';
 import { snapshotSync } from '@smalti/snapshot-sync';
+import { decodeMessage, type GroupMessage } from '@smalti/wire';
 import { describe, expect, it } from 'vitest';
-import { type TallyCluster, type TallyOptions, tallyCluster } from '../../src/tally-cluster.ts';
+import {
+  type TallyCluster,
+  type TallyMember,
+  type TallyOptions,
+  tallyCluster,
+} from '../../src/tally-cluster.ts';
 import { TallyMachine } from '../../src/tally-machine.ts';
 
 const { signal } = new AbortController();
 const MINUTE_MS = 60_000;
+/** With this timing, a leadership transfer lasts for many heartbeats. */
+const SLOW_ELECTIONS = { heartbeatMs: 100, electionMinMs: 2_000 };
 
 /** This machine gets a tick for each jump of time. */
 class LeasingMachine extends TallyMachine {
@@ -32,9 +40,22 @@ async function agreedAncestry(cluster: TallyCluster): Promise<Ancestry> {
   return first as Ancestry;
 }
 
-async function stepClocks(cluster: TallyCluster, ms: number): Promise<void> {
+async function stepClocks(cluster: TallyCluster, ms: number, settleMs = 15_000): Promise<void> {
   for (const { sim } of cluster.members.values()) sim.wall.offset += ms;
-  await cluster.sim.runFor(15_000);
+  await cluster.sim.runFor(settleMs);
+}
+
+/** Steps the clocks by a minute. The read makes an idle leader send heartbeats after it has noticed the step. */
+async function stepClocksAndRead(cluster: TallyCluster, leader: TallyMember['group']): Promise<void> {
+  await stepClocks(cluster, MINUTE_MS, 300);
+  leader.query('word', 'strong').catch(() => {});
+  await cluster.sim.runFor(300);
+}
+
+function dropMessages({ tap }: TallyCluster, ...types: GroupMessage['type'][]): void {
+  tap.arrive = (deliver, _, bytes) => {
+    if (!types.includes(decodeMessage(bytes).body.type)) deliver();
+  };
 }
 
 describe.each(MACHINES)('the epochs of a machine %s', (_, machine) => {
@@ -98,6 +119,61 @@ describe.each(MACHINES)('the epochs of a machine %s', (_, machine) => {
     }
     const { epochs } = await agreedAncestry(cluster);
     expect(epochs.at(-1)?.jumpMs).toBeCloseTo(stepMs, -2);
+  });
+
+  it.each([
+    ['log, because it is transferring its leadership', 'timeout-now'],
+    ['replicate', 'append'],
+  ] as const)('hold a step that the previous leader could not %s', async (_, dropped) => {
+    const cluster = await switchedCluster({ machine, tap: {}, join: { timing: SLOW_ELECTIONS } });
+    await cluster.converge();
+    const { id, group } = await cluster.untilLeader();
+    dropMessages(cluster, dropped);
+    if (dropped === 'timeout-now') group.members.transfer().catch(() => {});
+    await cluster.sim.runFor(10);
+    await stepClocksAndRead(cluster, group);
+    cluster.kill(id);
+    dropMessages(cluster);
+    expect((await agreedAncestry(cluster)).epochs.at(-1)?.jumpMs).toBeCloseTo(MINUTE_MS, -2);
+  });
+
+  it('hold a step that the leader could not log before it was deposed and elected again', async () => {
+    const cluster = await switchedCluster({ machine, tap: {}, join: { timing: SLOW_ELECTIONS } });
+    await cluster.converge();
+    const leader = await cluster.untilLeader();
+    let delayed = () => {};
+    cluster.tap.arrive = (deliver, _, bytes) => {
+      if (decodeMessage(bytes).body.type === 'timeout-now') delayed = deliver;
+      else deliver();
+    };
+    const [target, other] = await cluster.followers();
+    leader.group.members.transfer(target.id).catch(() => {});
+    await cluster.sim.runFor(10);
+    await stepClocksAndRead(cluster, leader.group);
+    dropMessages(cluster, 'vote-reply');
+    delayed();
+    await cluster.until('the leader is deposed', () => leader.group.status().role !== 'leader');
+    for (const { id } of [target, other]) cluster.kill(id);
+    dropMessages(cluster);
+    await cluster.boot(other.id, { timing: { ...SLOW_ELECTIONS, electionMaxMs: 60 * MINUTE_MS } });
+    expect((await cluster.untilLeader()).id).toBe(leader.id);
+    expect((await agreedAncestry(cluster)).epochs.at(-1)?.jumpMs).toBeCloseTo(MINUTE_MS, -2);
+  });
+
+  it('hold an outage whose first leader has replicated nothing', async () => {
+    const cluster = await switchedCluster({ machine, tap: {}, join: { timing: SLOW_ELECTIONS } });
+    await cluster.converge();
+    await cluster.sim.runFor(1_000);
+    for (const id of cluster.ids) cluster.kill(id);
+    await cluster.sim.runFor(MINUTE_MS);
+    dropMessages(cluster, 'append');
+    for (const id of cluster.ids) await cluster.boot(id);
+    const findLeader = () => cluster.running.find(({ group }) => group.status().role === 'leader');
+    await cluster.until('a node leads', () => findLeader() !== undefined);
+    await cluster.sim.runFor(400);
+    cluster.kill(findLeader()?.id as string);
+    dropMessages(cluster);
+    expect((await agreedAncestry(cluster)).epochs.at(-1)?.jumpMs).toBeGreaterThan(MINUTE_MS);
   });
 
   it.each([
@@ -191,6 +267,27 @@ describe('the switch', () => {
     for (const each of [id, other.id]) cluster.kill(each);
     await expect(sim.complete(port.appendEntry(signal))).rejects.toThrow('does not lead');
     expect(port.blockers()).toEqual([]);
+  });
+
+  it('counts on a node that has only stored it, until the others are upgraded again', async () => {
+    const cluster = await tallyCluster({ tap: {} }).ready();
+    const [followers, leader] = [await cluster.followers(), await cluster.untilLeader()];
+    dropMessages(cluster, 'append');
+    ancestryOf(leader.group)
+      .switchLayout(signal)
+      .catch(() => {});
+    await cluster.sim.runFor(200);
+    for (const id of cluster.ids) cluster.kill(id);
+    dropMessages(cluster);
+    cluster.tap.oldProtocol = 4;
+    for (const { id } of followers) cluster.tap.oldProtocolNodes.add(id);
+    for (const id of cluster.ids) await cluster.boot(id);
+    await cluster.sim.runFor(10_000);
+    expect(cluster.member(leader.id).group.status().bonds).toEqual([]);
+    expect(ancestryOf((await cluster.untilLeader()).group).current()?.epochs).toEqual([]);
+    cluster.tap.oldProtocolNodes.clear();
+    for (const { id } of followers) await cluster.restart(id);
+    expect((await agreedAncestry(cluster)).epochs).toEqual([]);
   });
 
   it('ends the connections of older nodes, also after a restart from a checkpoint', async () => {

@@ -10,6 +10,7 @@ import { isObserver } from '../state/quorum.ts';
 import { handleCatchUpTicket, isBehindLogBase, sendCatchUp } from '../sync-session/catch-up.ts';
 import { recordClockBounds } from '../time/calendar.ts';
 import { advanceTimeReference, forgetClock, isClockRequestDue, noteClock } from '../time/group-time.ts';
+import { mayAnnounceTime } from '../time/time-jumps.ts';
 import { nextQuiescenceCheckAt } from '../timing.ts';
 import { advanceCommit } from './commit.ts';
 import { suspendDelays, tryDelayCommit, tryDelaySend } from './observers.ts';
@@ -276,7 +277,7 @@ export function heartbeatOrQuiesce(core: Core): void {
 export function broadcastHeartbeats(core: Core, to: Iterable<[MemberKey, Progress]> = core.peers): void {
   core.round += 1;
   beginRound(core);
-  advanceTimeReference(core);
+  if (mayAnnounceTime(core, core.now, core.wall)) advanceTimeReference(core);
   for (const [key, progress] of to) {
     if (!progress.bonded) continue;
     progress.pendingHeartbeat ??= {

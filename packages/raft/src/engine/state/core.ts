@@ -63,6 +63,8 @@ export interface EngineOptions {
   readonly logsTimeJumps?: boolean;
   /** Returns what the log must record of the clocks, besides group time. A quiescent leader asks for clocks only as often as that needs. */
   readonly clockUse?: () => ClockUse;
+  /** Returns true if the log has epochs. Unlike `clockUse`, it includes entries that a restarted node has not applied yet. */
+  readonly logHasEpochs?: () => boolean;
   readonly identity: LeaderIdentity;
   /** True if no holder of a lease in the recovered state is still running. */
   readonly leasesAreOrphaned?: boolean;

@@ -69,6 +69,8 @@ export interface Clocks {
   own: number;
   /** Leader only: group time's offset from the monotonic clock, without a step that has yet to be logged. */
   steady: number;
+  /** Leader only: the index of this term's last logged step, or of its term record if it has logged none since. */
+  stepIndex: Index;
   /** The last entry that this process has appended, and the offset of its timestamp from the monotonic clock at that moment. */
   appended: (Cursor & { readonly offset: number }) | null;
   /** The highest such offset that a voter has reported for this node's last entry since `electionAt`. */
@@ -91,6 +93,7 @@ export function newClocks(): Clocks {
     electionAt: never,
     own: 0,
     steady: 0,
+    stepIndex: 0 as Index,
     appended: null,
     votersOffset: never,
     majority: null,

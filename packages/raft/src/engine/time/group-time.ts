@@ -102,11 +102,10 @@ export function votersSendClocks({ clocks, log }: Core): boolean {
 }
 
 /**
- * Called by the leader once per heartbeat round. Makes the current group time a lower bound for all later group times, whatever the
- * clocks report later.
+ * Called by the leader for each heartbeat round that announces the time. Makes the current group time a lower bound for all later group
+ * times, whatever the clocks report later.
  */
 export function advanceTimeReference(core: Core): void {
-  if (!votersSendClocks(core)) return;
   core.clocks.announcedAt = core.now;
   noteTime(core, groupTime(core, core.now, core.wall));
 }

@@ -2,7 +2,7 @@ import { EntryKind, readSafeInteger, writeSafeInteger } from '@smalti/core';
 import { type EntryDraft, membersOf } from '@smalti/core/internal';
 import type { VoteReply } from '../messages.ts';
 import type { Core } from '../state/core.ts';
-import { groupTime } from './group-time.ts';
+import { groupTime, votersSendClocks } from './group-time.ts';
 
 /*
  * Group time can advance faster than real time: when clocks are corrected, or when a voter with a correct clock reconnects. A lease would
@@ -66,8 +66,19 @@ export function clockStepMs({ clocks, lastStamp }: Core, time: number, now: numb
 }
 
 /**
- * Returns how far the clock has run since this voter's last entry. Its estimate of group time would not do, because a leader may have
- * announced a step that no entry holds.
+ * Leader only: returns true if this node and its followers may continue from the current group time. In a group with epochs, each step must
+ * be committed first. A successor measures its own step from that time, so a step that its log lacks would never be recorded.
+ */
+export function mayAnnounceTime(core: Core, now: number, wall: number): boolean {
+  if (!votersSendClocks(core)) return false;
+  const isCommitted =
+    core.commit >= core.clocks.stepIndex && clockStepMs(core, groupTime(core, now, wall), now) === 0;
+  return isCommitted || !core.options.logHasEpochs?.();
+}
+
+/**
+ * Returns how far the clock has run since this voter's last entry. Its estimate of group time would not do, because that may include a
+ * step in an entry that the candidate lacks.
  */
 export function reportAppended(
   { clocks, options }: Core,

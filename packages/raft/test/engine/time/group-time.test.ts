@@ -74,7 +74,7 @@ describe('H18: group time', () => {
     const harness = elected(HOUR_MS, [null]);
     expect(groupTimeLeadMs(harness)).toBe(HOUR_MS);
     // The error of a single clock becomes permanent only once an entry is written with that time.
-    expect(harness.engine.agreesOnTime).toBe(false);
+    expect(harness.engine.timeToAnnounce(harness.now, harness.now + harness.wallAhead)).toBeNull();
     harness.wallAhead = TRUE_WALL_MS;
     harness.tick();
     expect(groupTimeLeadMs(harness)).toBeGreaterThan(HOUR_MS - 100);
