@@ -102,6 +102,14 @@ export const DATA_BUGS: readonly Bug[] = [
       symptom: /has not shown it twice|without a warning/,
     },
   }),
+  ...bugsFor(archiveSeed('beside', { isPaged: false, origin: 'new' }), /ms off the clocks of a majority/, {
+    'service-logs-no-lead': {
+      what: 'A service logs no lead, so its backups are dated by group time',
+      file: 'packages/raft/src/driver/driver.ts',
+      find: 'if (leadMs !== null) return { leadMs, previousMs };',
+      replace: '',
+    },
+  }),
   ...bugsFor(archiveSeed('idle original'), /the copy deletes a state that it shares with the original/, {
     'shared-ancestors-deleted': {
       what: 'Retention deletes ancestors that another history contains too',

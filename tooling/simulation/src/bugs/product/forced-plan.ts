@@ -43,8 +43,13 @@ export function forced(
   };
 }
 
-/** Returns the run of an archive seed with a sole voter and this kind of fork. */
-export function archiveSeed(fork: ArchivePlan['fork']) {
+/** Returns the run of an archive seed with a sole voter and this kind of fork. Without `service`, it runs the keyspace. */
+export function archiveSeed(fork: ArchivePlan['fork'], service?: Shape['service']) {
   const shape = { durable: 1, isEmbedded: false, tuning: 'default', hasArchive: true } as const;
-  return forced([], [], shape, { restores: true, archive: { hasHandover: false, fork } });
+  return forced(
+    [],
+    [],
+    { ...shape, ...(service && { service }) },
+    { restores: true, archive: { hasHandover: false, fork } },
+  );
 }
