@@ -5,6 +5,7 @@
 export { decodeText, encodeText } from './binary-string.ts';
 export { fromTagged, parseExactJson, toTagged } from './json.ts';
 export { CallFlag, callNameBytes, encodeCall, Form } from './service/raw-call.ts';
+export { isRepetitionKey } from './service/repetitions.ts';
 export type {
   CallerOptions,
   LiveQueriesOf,

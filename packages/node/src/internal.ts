@@ -119,6 +119,7 @@ export { type GroupKeys, readKeyFile } from './settings/key-file.ts';
 export { declaredMachine, openMachine } from './settings/machine-setting.ts';
 export { nodeSettings } from './settings/node-settings.ts';
 export { clientPassword } from './settings/passwords.ts';
+export { printable, printableKey } from './settings/printable.ts';
 export { formatDefault, SETTING_ROWS, SETTINGS, type Setting, type SettingKey } from './settings/schema.ts';
 export type {
   AllSettings,

@@ -32,7 +32,7 @@ const machine = defineService({
     refuse: (_, secret: string, { reject }) => reject(secret, secret),
     plan: (_, key: string, { schedule }) => schedule(key, 600_000, 'store', key),
   },
-  queries: { stored: ({ cards }) => cards.get('stored'), ping: () => 1 },
+  queries: { stored: ({ cards }) => cards.get('stored'), ping: () => 1, größe: () => 1 },
   actions: { mail: async () => {} },
 });
 
@@ -164,7 +164,9 @@ it.each([
   [['command', 'store', '1234567890123456789'], 2, '1234567890123456789'],
   [['command', 'store', '{"$set":1}'], 2, '$$set'],
   [['run-task', 'none'], 1, 'task none not found'],
-  [['cancel-task', 'none'], 1, 'task none not found'],
+  [['cancel-task', 'mail/ü 1'], 1, 'task mail/ü 1 not found'],
+  [['retry-task', 'a\\\n\u001b'], 1, String.raw`failed task a\\\n\u001b not found`],
+  [['run-task', '@repeat/none'], 1, 'has its own key; smalti tasks lists the keys'],
 ])('smalti %j names the mistake', async (words, code, text) => {
   expect(await smalti(...words)).toEqual({ code, out: '', error: expect.stringContaining(text) });
 });
@@ -181,6 +183,28 @@ it('holds, cancels, releases and runs tasks', async () => {
   expect(await node.queries.stored()).toBe('b');
   expect(await send('GET /status')).toMatchObject({ taskHold: null, calendarLeadMs: 0 });
   expect((await smalti('audit')).out).toMatch(/hold tasks.*cancel task a.*release tasks.*run task b/s);
+});
+
+it('audits keys and names as text', async () => {
+  await node.commands.plan('f/ü\u001b');
+  await smalti('cancel-task', 'f/ü\u001b');
+  await smalti('query', 'größe');
+  expect((await smalti('audit')).out).toMatch(/cancel task f\/ü\\u001b +done.*query größe +done/s);
+});
+
+it('names the next occurrence when asked to run a whole repetition', async () => {
+  const repeating = defineService({
+    name: 'example.com/clock',
+    state: {},
+    commands: { tick() {}, 'tick-tock'() {} },
+    repeat: { tick: '@every 1h', 'tick-tock': '@every 1h' },
+  });
+  await using clock = await openSmalti({ machine: repeating, adminToken, http: '127.0.0.1:0' });
+  await expect.poll(() => clock.scheduled.list(), { timeout: 10_000 }).toHaveLength(2);
+  const run = (key: string) => send(`POST /admin/tasks/run?key=${key}`, null, {}, clock as never);
+  const { message } = await run('@repeat/tick');
+  expect(message).toMatch(/^task @repeat\/tick not found: each .* the next one is @repeat\/tick\/\S+$/);
+  expect(await run(message.split(' ').at(-1))).toMatchObject({ status: 200 });
 });
 
 it('serves rows, calls and task controls only for the admin token', async () => {

@@ -94,7 +94,7 @@ it('retries a failed task with any key, and audits that', async () => {
     code: 1,
     text: expect.stringContaining('failed task later not found'),
   });
-  expect((await smalti('audit')).text).toContain('retry task ..%2f');
+  expect((await smalti('audit')).text).toContain('retry task ../');
 });
 
 it('refuses tickets, other sites, a retry without the token, and invalid parameters', async () => {

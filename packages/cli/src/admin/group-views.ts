@@ -1,7 +1,7 @@
 import { BACKUPS_FAIL } from '@smalti/node/internal';
 import type { TaskHold } from '@smalti/node/view';
 import { asList, type Body, type NodeAnswer } from '../requests/http-request.ts';
-import { cell, NONE, showBytes, table, timeCell } from '../terminal/format.ts';
+import { cell, NONE, printable, showBytes, table, timeCell } from '../terminal/format.ts';
 import { showBackupStatus } from './backup-status.ts';
 import { showTaskHold } from './job-views.ts';
 import { isReachable, memberWarnings } from './member-warnings.ts';
@@ -128,7 +128,10 @@ export function showAudit(answers: readonly (readonly [string, NodeAnswer])[]): 
   const rows = logs
     .flat()
     .sort((a, b) => Number(a.time) - Number(b.time))
-    .map(({ time, node, detail, by, outcome }) => [timeCell(time), ...[node, detail, outcome, by].map(cell)]);
+    .map(({ time, node, detail, by, outcome }) => [
+      timeCell(time),
+      ...[node, detail, outcome, by].map((text) => printable(String(text ?? '')) || NONE),
+    ]);
   return rows.length === 0
     ? 'the audit log is empty\n'
     : table(['TIME', 'NODE', 'ORDER', 'OUTCOME', 'BY'], rows);

@@ -80,11 +80,11 @@ export function showChange(command: ChangeCommand, { changed, done, id }: JobsCh
     case 'resume-queue':
       return `${queue} ${changed === 0 ? 'was already' : 'is now'} active`;
     case 'retry-task':
-      return `retried task ${command.key}`;
+      return `retried task ${printableKey(command.key)}`;
     case 'run-task':
-      return `task ${command.key} is due now`;
+      return `task ${printableKey(command.key)} is due now`;
     case 'cancel-task':
-      return `cancelled task ${command.key}`;
+      return `cancelled task ${printableKey(command.key)}`;
     case 'hold-tasks':
       return 'tasks are held until smalti release-tasks; running actions finish';
     case 'release-tasks':

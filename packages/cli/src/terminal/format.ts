@@ -1,3 +1,7 @@
+import { printable, printableKey } from '@smalti/node/internal';
+
+export { printable, printableKey };
+
 /** The placeholder for a missing or unknown value. */
 export const NONE = '-';
 
@@ -5,23 +9,6 @@ export const NONE = '-';
 export function cell(value: unknown): string {
   if (value === null || value === undefined || value === '') return NONE;
   return String(value).replaceAll(/[^ -~]/g, '?');
-}
-
-/** Control characters, format characters such as those that reorder text, lone surrogates, and line separators. */
-const UNPRINTABLE = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu;
-
-/** Returns a user's text on one line, with JSON's escapes for the characters that could control a terminal. */
-export function printable(text: string): string {
-  return text.replaceAll(UNPRINTABLE, (character) => {
-    if (character === '\n') return '\\n';
-    const units = character.split('').map((unit) => unit.charCodeAt(0).toString(16).padStart(4, '0'));
-    return units.map((hex) => `\\u${hex}`).join('');
-  });
-}
-
-/** Like {@link printable}, but keeps keys apart: it also escapes backslashes, and a last space, which a table's padding would hide. */
-export function printableKey(key: string): string {
-  return printable(key.replaceAll('\\', '\\\\')).replace(/ $/, '\\u0020');
 }
 
 /** Applies {@link printable} to each line, and ends the last line with a newline. */

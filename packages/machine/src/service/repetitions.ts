@@ -91,6 +91,11 @@ export function repetitionName(key: string): string {
   return key.startsWith(`${REPEAT_MAP}/`) ? (key.split('/')[1] as string) : '';
 }
 
+/** Returns true for a key `@repeat/NAME`, which names a whole repetition instead of one occurrence. */
+export function isRepetitionKey(key: string): boolean {
+  return key === `${REPEAT_MAP}/${repetitionName(key)}`;
+}
+
 /** Reads and writes the repetitions in the state of a service. */
 export class Repetitions {
   readonly #declared: ServiceTable['repetitions'];
@@ -160,7 +165,7 @@ export class Repetitions {
     context: ApplyContext,
   ): 'done' | 'missing' | 'piled-up' | 'declared' {
     const name = repetitionName(key);
-    if (verb === 'cancel' && key === `${REPEAT_MAP}/${name}`) {
+    if (verb === 'cancel' && isRepetitionKey(key)) {
       if (this.#declared.has(name)) return 'declared';
       return this.#rows.delete(name) ? 'done' : 'missing';
     }

@@ -264,9 +264,9 @@ describe('operator output shows', () => {
       code: 0,
       error: '',
       out: [
-        'TIME                  NODE  ORDER               OUTCOME  BY',
-        ...Array(2).fill('1970-01-01T00:00:00Z  n1    remove n3           done     10.0.0.9'),
-        ...Array(2).fill('2023-11-14T22:13:20Z  n1    skip entry 7: ?[2J  done     10.0.0.9'),
+        'TIME                  NODE  ORDER                    OUTCOME  BY',
+        ...Array(2).fill('1970-01-01T00:00:00Z  n1    remove n3                done     10.0.0.9'),
+        ...Array(2).fill('2023-11-14T22:13:20Z  n1    skip entry 7: \\u001b[2J  done     10.0.0.9'),
         '',
       ].join('\n'),
     });

@@ -205,6 +205,8 @@ export interface ServiceStats {
 }
 
 type TaskFacts = ServiceStats['failedTasks'][number] & {
+  /** The id is empty for the next occurrence of a repetition, which is not stored as a task yet. */
+  readonly id: string;
   readonly state: 'pending' | 'failed';
   readonly dueAt: number;
   readonly nextAt?: number | null;

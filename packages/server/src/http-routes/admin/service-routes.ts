@@ -86,7 +86,7 @@ function callRoute(kind: 'command' | 'query', plural: 'commands' | 'queries', an
       const isDeclared = hooks.describe()[plural].includes(name);
       const order = {
         order: 'calls',
-        detail: `${kind} ${isDeclared ? encodeTextKey(name) : '(undeclared)'}`,
+        detail: `${kind} ${isDeclared ? name : '(undeclared)'}`,
         by,
       } as const;
       const input = parseInput(await readBody(context, maxBodyBytes), fromTagged);

@@ -1,9 +1,13 @@
 import { RejectCommand, SmaltiError } from '@smalti/core';
-import { readTaskHold } from '@smalti/node/internal';
+import { isRepetitionKey } from '@smalti/machine/internal';
+import { printableKey, readTaskHold } from '@smalti/node/internal';
 import { badRequest, HttpError } from '../../http-requests/http-error.ts';
-import { encodeTextKey, openTasks, parseTextKey } from '../../http-requests/service-requests.ts';
+import { openTasks, parseTextKey } from '../../http-requests/service-requests.ts';
 import type { AdminRoute } from './admin-route.ts';
 import { runAudited } from './job-routes.ts';
+
+/** This limit exceeds the number of pending and failed occurrences that a repetition keeps. */
+const MAX_READ_OCCURRENCES = 100;
 
 /** The admin routes that control the scheduled tasks of a service. */
 export const TASK_ROUTES: readonly AdminRoute[] = [
@@ -28,7 +32,7 @@ function keyRoute(verb: 'retry' | 'run' | 'cancel', answer: string): AdminRoute 
     async handle(context, service) {
       const [tasks, key] = [openTasks(context, service), parseTextKey(context, 'key')];
       if (key === undefined) throw badRequest('the parameter key is missing: add ?key=KEY');
-      const task = `task ${encodeTextKey(key)}`;
+      const task = `task ${printableKey(key)}`;
       return await runAudited(context, service, {
         // Readers of the audit log know retries as `jobs`.
         order: verb === 'retry' ? 'jobs' : 'calls',
@@ -39,12 +43,25 @@ function keyRoute(verb: 'retry' | 'run' | 'cancel', answer: string): AdminRoute 
           const text =
             verb === 'retry'
               ? `failed ${task} not found: smalti tasks --state failed lists the keys`
-              : `${task} not found: it may have run; smalti tasks lists the keys`;
+              : `${task} not found: ${await explainMissingTask(tasks, key)}`;
           throw new HttpError(404, 'NOT_FOUND', text, 'not-applied', null, 'no-task');
         },
       });
     },
   };
+}
+
+async function explainMissingTask(tasks: ReturnType<typeof openTasks>, key: string): Promise<string> {
+  if (!isRepetitionKey(key)) return 'it may have run; smalti tasks lists the keys';
+  const prefix = `${key}/`;
+  // A failed read must not hide that the request changed nothing.
+  const listed = await tasks
+    .list({ state: undefined, after: prefix, limit: MAX_READ_OCCURRENCES })
+    .catch(() => []);
+  const next = listed.find((task) => task.id === '' && task.key.startsWith(prefix));
+  const advice =
+    next === undefined ? 'smalti tasks lists the keys' : `the next one is ${printableKey(next.key)}`;
+  return `each occurrence of a repeating task has its own key; ${advice}`;
 }
 
 function holdRoute(verb: 'hold' | 'release', answer: string): AdminRoute {
