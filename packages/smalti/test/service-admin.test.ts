@@ -156,6 +156,9 @@ it.each([
   [['rows', '--prefix', 'a'], 2, 'needs the name of a map'],
   [['command', 'stroe'], 1, 'unknown-command'],
   [['query', 'store'], 1, 'unknown-query'],
+  [['query', '..'], 1, 'unknown-query'],
+  [['command', '.'], 1, 'unknown-command'],
+  [['rows', '..'], 1, 'map ".." not found'],
   [['command', '@control', '[{"key":"","id":""},"hold"]'], 1, 'DENIED'],
   [['query', '@list'], 1, 'DENIED'],
   [['command', 'mail'], 1, 'DENIED'],
@@ -183,6 +186,11 @@ it('holds, cancels, releases and runs tasks', async () => {
   expect(await node.queries.stored()).toBe('b');
   expect(await send('GET /status')).toMatchObject({ taskHold: null, calendarLeadMs: 0 });
   expect((await smalti('audit')).out).toMatch(/hold tasks.*cancel task a.*release tasks.*run task b/s);
+});
+
+it.each(['.', '..'])('cancels a task with the key %s', async (key) => {
+  await node.commands.plan(key);
+  expect(await smalti('cancel-task', key)).toMatchObject({ code: 0, out: `cancelled task ${key}\n` });
 });
 
 it('audits keys and names as text', async () => {

@@ -127,7 +127,7 @@ export function describeError(error: NodeJS.ErrnoException & { readonly rawPacke
   return `${what}; ${http === undefined ? "use the node's --http address" : `use --http ${http}`}`;
 }
 
-/** Starts a request to a node on a new connection. */
+/** Starts a request to a node on a new connection. The path is sent unchanged, so it must be percent-encoded. */
 export function beginRequest(
   address: string,
   path: string,
@@ -135,10 +135,11 @@ export function beginRequest(
   options: RequestOptions,
   answered: (response: IncomingMessage) => void,
 ): ClientRequest {
-  const rest = `${address}${path}`;
-  if (tls === null) return request(`http://${rest}`, { ...options, agent: false }, answered);
+  // As part of a URL, the path would lose the names `.` and `..`.
+  const withPath = { ...options, path, agent: false };
+  if (tls === null) return request(`http://${address}`, withPath, answered);
   const trust = tls.ca === null ? {} : { ca: tls.ca };
-  return requestSecurely(`https://${rest}`, { ...options, ...trust, agent: false }, answered);
+  return requestSecurely(`https://${address}`, { ...withPath, ...trust }, answered);
 }
 
 /** Calls `connected` once the server may have received the request: after the TCP connect or, with TLS, after the handshake. */
