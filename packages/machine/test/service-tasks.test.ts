@@ -165,6 +165,22 @@ describe('the task runner', () => {
     expect(leader).toMatchObject({ notes: '', tasks: [{ state: 'failed', attempts: 5 }] });
   });
 
+  it.each([
+    ['mail', /^time-limit: .*stop or handover.*raise actionDrainTimeoutMs.*ends the process/],
+    ['note', /^time-limit: .*stop or handover interrupted the attempt, retry.*ends the process/],
+  ])('names the causes for which the last attempt of %s has no result', async (name, error) => {
+    const actions = { mail: { run() {}, maxAttempts: 1 } };
+    const [before, leader] = [
+      new Leader(),
+      new Leader({}, defineService({ ...base, commands: { note() {} }, actions })),
+    ];
+    const task = before.plan('a', 0, name);
+    for (const attempts of [0, 1, 2, 3, 4]) before.send('@claim', { ...task, attempts }, 0);
+    leader.apply(before.log);
+    await leader.lead();
+    expect(leader.tasks).toMatchObject([{ state: 'failed', error: expect.stringMatching(error) }]);
+  });
+
   it('lets an unknown or inactive command wait, without blocking others', async () => {
     const before = new Leader();
     for (const name of ['loop', 'mail', 'note']) before.plan(name, 0, name);

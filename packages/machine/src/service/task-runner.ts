@@ -337,7 +337,11 @@ export class TaskRunner {
       return (await this.#send('@claim', task, timeoutMs + LEASE_MARGIN_MS))
         ? { ...task, attempts: attempts + 1 }
         : null;
-    const message = `attempt ${attempts} of ${name} was the last, and its leader recorded no result: check whether the task ends the process, and then retry it`;
+    // Only actions are drained.
+    const remedy = this.#table.actions.has(name)
+      ? 'raise actionDrainTimeoutMs (--action-drain-timeout) and retry the task'
+      : 'retry the task';
+    const message = `attempt ${attempts} of ${name} was the last, and its leader recorded no result. If a stop or handover interrupted the attempt, ${remedy}. Otherwise, first check whether the task ends the process`;
     await this.#giveUp(task, { reason: ServiceReason.timeLimit, message });
     return null;
   }
