@@ -79,6 +79,9 @@ describe('a repetition', () => {
   it.each([
     ['61 * * * *', 'invalid expression'],
     [5, 'the expression'],
+    ['@every 0s', 'the interval is the string @every 0s, but must be at least 1 second'],
+    ['@every 9999d', 'the interval is the string @every 9999d, .* at most 3,650 days'],
+    ['@every 1h from soon', "the time after 'from' is the string soon"],
     [{ everyMs: 1000 }, 'the schedule is missing'],
     [{ schedule: NIGHTLY, timeZone: 'Mars/Base' }, 'invalid time zone'],
     [{ schedule: NIGHTLY, overlap: 'skip' }, 'overlap'],

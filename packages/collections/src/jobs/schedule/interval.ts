@@ -27,21 +27,27 @@ export function parseInterval(where: string, given: string | Interval): Interval
     const [, count, unit = '', startAt] = /^@every (\d+)(ms|[smhd])(?: from (.+))?$/.exec(given.trim()) ?? [];
     if (count === undefined)
       throw badOption(where, 'the interval', given, "{ everyMs, startAt }, or a text such as '@every 90m'");
-    return parseInterval(where, { everyMs: Number(count) * Number(UNIT_MS[unit]), startAt });
+    const everyMs = Number(count) * Number(UNIT_MS[unit]);
+    if (everyMs < MIN_EVERY_MS || everyMs > MAX_EVERY_MS)
+      throw badOption(where, 'the interval', given, 'at least 1 second and at most 3,650 days');
+    return {
+      everyMs,
+      startAt: startAt === undefined ? null : parseStart(where, startAt, "the time after 'from'"),
+    };
   }
   if (typeof given !== 'object' || given === null)
     throw badOption(where, 'the expression', given, "a string, such as '0 3 * * *', or { everyMs, startAt }");
   const read = readOptions(`${where}: the interval`, given, { everyMs: true, startAt: true });
   const everyMs = parseMs(where, 'everyMs', read.everyMs, MIN_EVERY_MS);
   if (everyMs > MAX_EVERY_MS) throw badOption(where, 'everyMs', everyMs, 'at most 3,650 days');
-  return { everyMs, startAt: read.startAt === undefined ? null : parseStart(where, read.startAt) };
+  return { everyMs, startAt: read.startAt === undefined ? null : parseStart(where, read.startAt, 'startAt') };
 }
 
 /** Unlike `runAt`, a start may well be in 1970, to align the occurrences. */
-function parseStart(where: string, given: Date | number | string): number {
-  const startAt = given === 0 ? 0 : parseRunAt(where, given, 'startAt');
+function parseStart(where: string, given: Date | number | string, option: string): number {
+  const startAt = given === 0 ? 0 : parseRunAt(where, given, option);
   const date = new Date(given);
-  if (date.getTime() < 0) throw badOption(where, 'startAt', date.toJSON(), 'in 1970 or later');
+  if (date.getTime() < 0) throw badOption(where, option, date.toJSON(), 'in 1970 or later');
   return startAt;
 }
 
