@@ -9,7 +9,8 @@ declare function atob(base64: string): string;
 /** A message quotes at most this many characters of a literal or a key. */
 const MAX_QUOTED_LENGTH = 60;
 /** Every integer with fewer digits is a safe one. */
-const LONG_DIGITS = /\d{16}/;
+const LONG_DIGITS = /[\d.]{16}/;
+const NUMBER_PARTS = /^-?(\d+)(?:\.(\d+))?(?:e([+-]?\d+))?$/i;
 const INTEGER = /^-?\d+$/;
 const ISO_TIME =
   /^((?:\d{4}|[+-]\d{6})-\d\d-(\d\d))[T ]\d\d:\d\d(?::\d\d(?:\.\d{1,3}0*)?)?(?:Z|[+-]\d\d:?\d\d)$/;
@@ -59,7 +60,8 @@ export function fromTagged(json: unknown): unknown {
 }
 
 /**
- * Parses JSON without rounding an integer. A literal must be the exact value of its number, or JavaScript's spelling of that number.
+ * Parses JSON without rounding an integer. A literal that has all digits of an integer, with or without a decimal point or an exponent,
+ * must be the exact value of its number, or the shortest spelling of that number.
  * @throws SyntaxError for invalid JSON; RangeError with the literal that would be rounded.
  */
 export function parseExactJson(text: string): unknown {
@@ -69,17 +71,36 @@ export function parseExactJson(text: string): unknown {
   // A pattern for a whole string would overflow the stack on one with many escapes.
   for (const [token] of text.matchAll(/\\.|"|-?\d[\d.eE+-]*/g)) {
     if (token === '"') isInString = !isInString;
-    else if (!isInString && INTEGER.test(token)) checkExact(token);
+    else if (!isInString) checkExact(token);
   }
   return value;
 }
 
 function checkExact(literal: string): void {
   const number = Number(literal);
-  if (String(number) === literal || (Number.isFinite(number) && BigInt(number) === BigInt(literal))) return;
+  if (Math.abs(number) <= Number.MAX_SAFE_INTEGER) return;
+  const digits = integerDigits(literal);
+  if (digits === null || (Number.isFinite(number) && isSpellingOf(Math.abs(number), digits))) return;
   throw new RangeError(
     `the integer ${shorten(literal)} would be rounded to ${number}, because a JavaScript number cannot hold it: write it as a string`,
   );
+}
+
+/**
+ * Returns the digits of the integer that a literal writes out, or null if it has a fraction. It also returns null if an exponent stands
+ * for the last digits, as in `9.9999999999999992e+22`: that is how doubles are printed, and printers differ in their precision.
+ */
+function integerDigits(literal: string): string | null {
+  const [, whole = '', fraction = '', exponent = '0'] = NUMBER_PARTS.exec(literal) ?? [];
+  const [digits, length] = [whole + fraction, whole.length + Number(exponent)];
+  if (length > digits.length || /[1-9]/.test(digits.slice(length))) return null;
+  return digits.slice(0, length).replace(/^0+/, '');
+}
+
+/** Returns true if the digits are the exact value of a positive integer, or its shortest spelling followed by zeros. */
+function isSpellingOf(number: number, digits: string): boolean {
+  const shortest = number.toExponential().replaceAll(/\.|e.*/g, '');
+  return digits === shortest.padEnd(digits.length, '0') || digits === String(BigInt(number));
 }
 
 function tagOf(entries: readonly [string, unknown][]): string | null {
