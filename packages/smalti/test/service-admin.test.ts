@@ -281,3 +281,8 @@ describe('the input of an HTTP call', () => {
     expect(warnings().join()).not.toContain('4711');
   });
 });
+
+it('converts the values that JSON lacks in the result of an HTTP call', async () => {
+  await node.commands.store([Number.NaN, Number.POSITIVE_INFINITY, -0, undefined, { a: undefined }]);
+  expect((await send('POST /queries/stored')).result).toEqual([null, null, 0, null, {}]);
+});
