@@ -124,6 +124,7 @@ describe('the choice of the layout', () => {
     ['get', false],
     ['put', true],
     ['get', true],
+    ['list', true],
   ] as const)('is 1 while the store refuses %s under v2/ (requested: %s)', async (method, isRequested) => {
     const leader = await upgrade(undefined, { isRequested });
     const allow = deny(leader, /^v2\//, method);

@@ -39,7 +39,7 @@ export async function requireOldAccess(
 }
 
 /**
- * Writes and reads an object under `v2/`, and returns the store's refusal or null. Backups need no right to delete, so that object may stay.
+ * Lists the cluster's folder, and writes and reads an object under `v2/`. Returns the store's refusal or null. Backups need no right to delete, so that object may stay.
  * @param isRequested true if the operator has given up the older releases. Only then does the object lie in the cluster's folder, to which
  * credentials can be limited. Those releases ignore it outside that folder.
  */
@@ -51,6 +51,7 @@ export async function findRefusalOfNewLayout(
 ): Promise<SmaltiError | null> {
   const key = isRequested ? `${clusterFolder(cluster)}access-check` : `v2/access-check-${cluster}`;
   try {
+    await client.list(clusterFolder(cluster), signal);
     await client.put(key, PLACEHOLDER_BODY, signal);
     await client.has(key, signal).finally(() => client.delete(key, signal).catch(() => {}));
     return null;
