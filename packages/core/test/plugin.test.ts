@@ -46,15 +46,23 @@ describe('plugin descriptors', () => {
 });
 
 describe('the descriptor of a service', () => {
-  const check = (contractVersion: number) => () => {
-    const descriptor = { ...noopMachine().descriptor, contractVersion, [SERVICE]: true };
-    checkMachineDescriptor(descriptor);
-  };
+  const service = (contractVersion: number) => ({
+    ...noopMachine().descriptor,
+    contractVersion,
+    [SERVICE]: true,
+  });
+  const check = (contractVersion: number) => () =>
+    checkMachineDescriptor(service(contractVersion), SERVICE_CONTRACT_VERSION);
 
   it('is accepted from the same release', () => expect(check(SERVICE_CONTRACT_VERSION)).not.toThrow());
 
   it('is refused from another release, naming the package to upgrade', () => {
     expect(check(SERVICE_CONTRACT_VERSION - 1)).toThrow(/upgrade .*@smalti\/machine/);
     expect(check(SERVICE_CONTRACT_VERSION + 1)).toThrow(/upgrade .*@smalti\/raft/);
+  });
+
+  it('must be of release 0.6.0 for the packages of that release, which name no version', () => {
+    expect(() => checkMachineDescriptor(service(2))).not.toThrow();
+    expect(() => checkMachineDescriptor(service(SERVICE_CONTRACT_VERSION))).toThrow(/another release/);
   });
 });

@@ -16,6 +16,7 @@ import {
   checkedTransport,
   checkMachineDescriptor,
   diagnosticsOf,
+  SERVICE_CONTRACT_VERSION,
 } from '@smalti/core/internal';
 import {
   type CheckpointOptions,
@@ -167,7 +168,7 @@ export class Node implements SmaltiNode {
   ): Promise<Group<Command, Query, Result>> {
     if (this.#fault !== null) throw this.#fault;
     if (this.#closePromise !== null) throw new SmaltiError('GROUP_CLOSED', 'the node was closed');
-    checkMachineDescriptor(join.machine.descriptor);
+    checkMachineDescriptor(join.machine.descriptor, SERVICE_CONTRACT_VERSION);
     checkVersions(join.machine);
     const machine = CheckedMachine.of(join.machine);
     machine.checkMethods();

@@ -1,5 +1,11 @@
 import { type AnyStateMachine, type Codec, isSnapshotStateMachine } from '@smalti/core';
-import { CheckedMachine, checkMachineDescriptor, decodeTrusted, versionsOf } from '@smalti/core/internal';
+import {
+  CheckedMachine,
+  checkMachineDescriptor,
+  decodeTrusted,
+  SERVICE_CONTRACT_VERSION,
+  versionsOf,
+} from '@smalti/core/internal';
 import { SimRandom } from '@smalti/simulator';
 import {
   checkDecodesOrThrows,
@@ -26,7 +32,7 @@ export const basicCases: readonly MachineCase[] = [
   {
     id: 'descriptor',
     title: 'is a state machine of the contract version that this core supports',
-    run: (factory) => checkMachineDescriptor(factory.create().descriptor),
+    run: (factory) => checkMachineDescriptor(factory.create().descriptor, SERVICE_CONTRACT_VERSION),
   },
   {
     id: 'declared',

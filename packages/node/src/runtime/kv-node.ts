@@ -6,7 +6,12 @@ import {
   type SmaltiError,
   silentMeter,
 } from '@smalti/core';
-import { checkMachineDescriptor, runDetached, serviceOf } from '@smalti/core/internal';
+import {
+  checkMachineDescriptor,
+  runDetached,
+  SERVICE_CONTRACT_VERSION,
+  serviceOf,
+} from '@smalti/core/internal';
 import { type KvMachine, ScriptPreparer } from '@smalti/keyspace';
 import { inlineCompressor, NodeScheduler, nodeClock, nodePlatform, nodeRandom } from '@smalti/platform-node';
 import { type Heap, processHeap } from '@smalti/platform-node/internal';
@@ -227,7 +232,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     const start = async (): Promise<KvNode<Machine>> => {
       try {
         if (isReal) await awaitAbortedStarts(settings, signal);
-        checkMachineDescriptor(node.machine.descriptor);
+        checkMachineDescriptor(node.machine.descriptor, SERVICE_CONTRACT_VERSION);
         if (!deps.withoutMetrics)
           node.metrics = new (await import('../metrics/node-metrics.ts')).NodeMetrics(
             node as NodeService as KvService,

@@ -6,6 +6,7 @@ import {
   isMarkedAsService,
   isThenable,
   machineError,
+  SERVICE_CONTRACT_VERSION,
   versionsOf,
 } from '@smalti/core/internal';
 import { KvMachine } from '@smalti/keyspace';
@@ -78,7 +79,7 @@ export async function openMachine(opener: MachineOpener, context: MachineContext
     const flaw = findFlaw(machine);
     if (flaw !== null)
       throw new PluginMismatch('PLUGIN_MISMATCH', `${method} must return a new StateMachine: ${flaw}`);
-    checkMachineDescriptor(machine.descriptor);
+    checkMachineDescriptor(machine.descriptor, SERVICE_CONTRACT_VERSION);
     const [declared, found] = [describe(opener), describe(machine)];
     if (declared === found) return machine;
     const text = `${method} returned a machine with ${found}, but the option machine declares ${declared}: make them equal`;

@@ -63,7 +63,7 @@ export class ActionDrain {
 
   #mustWait(deadline: number): boolean {
     const { consensus, health, platform } = this.#group;
-    const running = consensus.leads && !health.isEnded ? (this.#service.runningActions?.() ?? []) : [];
+    const running = consensus.leads && !health.isEnded ? this.#service.runningActions() : [];
     if (running.length === 0) return false;
     if (platform.clock.now() < deadline) return true;
     if (this.#warnedTerm !== consensus.term) {

@@ -169,7 +169,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
     const service = serviceOf(machine.inner);
     service?.attach(createServiceHost(this));
     this.service = service;
-    this.needsDates = service?.hasRepetitions?.() === true;
+    this.needsDates = service?.hasRepetitions() === true;
     this.actionDrain = service && new ActionDrain(this, service);
     this.serviceLeadership = service === undefined ? null : new ServiceLeadership(this, service);
     const preparation =

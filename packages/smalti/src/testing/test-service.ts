@@ -6,6 +6,7 @@ import {
   diagnosticsOf,
   loneHost,
   prepareAlone,
+  SERVICE_CONTRACT_VERSION,
   type ServiceHooks,
   ServiceReason,
   serviceOf,
@@ -90,7 +91,7 @@ export class TestService<Commands, Queries> {
     this.now = Number(now);
     this.#simulation = new Simulation({ seed, wallStart: this.now });
     this.#machine = service();
-    checkMachineDescriptor(this.#machine.descriptor);
+    checkMachineDescriptor(this.#machine.descriptor, SERVICE_CONTRACT_VERSION);
     this.#hooks = serviceOf(this.#machine) as ServiceHooks;
     const { ports } = this.#simulation.node('service');
     const realClock = nodePlatform().clock;

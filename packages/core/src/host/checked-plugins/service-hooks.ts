@@ -344,22 +344,23 @@ export function isMarkedAsService(part: object | undefined): boolean {
  * Checks the descriptor of a state machine, which may be a service. `checkDescriptor` must keep refusing the contract version of a service:
  * older Raft packages, which would run no handler, call that function in this package.
  *
+ * @param serviceVersion the caller's {@link SERVICE_CONTRACT_VERSION}. The packages of release 0.6.0 omit it.
  * @throws PluginMismatch
  */
-export function checkMachineDescriptor(descriptor: PluginDescriptor | undefined): void {
+export function checkMachineDescriptor(descriptor: PluginDescriptor | undefined, serviceVersion = 2): void {
   const contractVersion = CONTRACTS['state-machine'];
   if (descriptor === undefined || !isMarkedAsService(descriptor))
     checkDescriptor(descriptor, 'state-machine');
-  else if (descriptor.contractVersion !== SERVICE_CONTRACT_VERSION) throw serviceMismatch(descriptor);
+  else if (descriptor.contractVersion !== serviceVersion) throw serviceMismatch(descriptor, serviceVersion);
   else checkDescriptor({ ...descriptor, contractVersion }, 'state-machine');
 }
 
-function serviceMismatch(descriptor: PluginDescriptor): PluginMismatch {
+function serviceMismatch(descriptor: PluginDescriptor, serviceVersion: number): PluginMismatch {
   const { name, contractVersion } = descriptor;
   const advice =
-    contractVersion < SERVICE_CONTRACT_VERSION
+    contractVersion < serviceVersion
       ? 'upgrade the package that defines it (smalti or @smalti/machine)'
       : 'upgrade the package that runs it (such as smalti or @smalti/raft)';
-  const text = `the service ${name} comes from another release of Smalti: it has contract version ${contractVersion}, but version ${SERVICE_CONTRACT_VERSION} is needed; ${advice}`;
+  const text = `the service ${name} comes from another release of Smalti: it has contract version ${contractVersion}, but version ${serviceVersion} is needed; ${advice}`;
   return new PluginMismatch('PLUGIN_MISMATCH', text, { details: { descriptor, wanted: 'state-machine' } });
 }
