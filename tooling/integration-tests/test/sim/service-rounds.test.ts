@@ -314,6 +314,8 @@ describe('the rounds of a service', () => {
         pauseMs: () => 0,
         turns,
         lead() {},
+        hasRepetitions: () => false,
+        runningActions: () => [],
         sentAtIndex: () => 0,
         reportAbandoned() {},
         prepare,
