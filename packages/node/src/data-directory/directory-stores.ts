@@ -1,6 +1,6 @@
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { join, resolve as resolvePath } from 'node:path';
-import { type Disk, type DiskError, type LogStore, SmaltiError, type SnapshotStore } from '@smalti/core';
+import { type LogStore, SmaltiError, type SnapshotStore } from '@smalti/core';
 import { IDENTITY_FILE } from '@smalti/core/steps';
 import { findHolder, LOCK_FILE_PREFIX, openDisk } from '@smalti/platform-node';
 import type {
@@ -18,6 +18,7 @@ import type { NodePlugins } from '../plugins/node-plugins.ts';
 import { makeDirectory } from './create.ts';
 import { FileWatch, type WatchPorts } from './file-watch.ts';
 import { isNodeFile, NODE_FILES, NODE_FOLDERS, NODE_LOCK, PLUGIN_FILES } from './layout.ts';
+import { PluginLock } from './plugin-lock.ts';
 import type { StartWatch } from './start-watch.ts';
 import { CopyFailed, StoreCopy } from './store-copy.ts';
 import { readStoreRecord, writeStoreRecord } from './store-record.ts';
@@ -52,9 +53,6 @@ const READ_ONLY_GC_GRACE_MS = 86_400_000;
 /** A tool scans every pack, so that it reports each damaged batch, and uses an intact earlier copy of a damaged chunk. */
 const READ_ONLY_CHUNK_OPTIONS = { graceMs: READ_ONLY_GC_GRACE_MS, verifyAtOpen: true };
 
-/** A `full` error with another cause is a passing lack of resources, such as file descriptors. */
-const NO_SPACE_ERROR_CODES: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT']);
-
 /** How a tool opens a directory without changing it. The built-in stores get a read-only disk, and plugins normally get a {@link StoreCopy}. */
 export interface ReadOnlyAccess {
   /** With `shared`, a node may be using the directory. */
@@ -86,16 +84,15 @@ export class DirectoryStores {
   readonly #plugins: NodePlugins;
   readonly #access: ReadOnlyAccess | undefined;
   readonly #copy: StoreCopy;
-  /** True once the directory's lock is held. `openLog` can run more than once, because it is retried if the disk was full. */
-  #isLocked = false;
+  readonly #lock: PluginLock;
   #watch: FileWatch | null = null;
   #startWatch: StartWatch | undefined;
-  readonly #cleanups: (() => Promise<void>)[] = [];
 
   constructor(data: string, plugins: NodePlugins, access?: ReadOnlyAccess) {
     this.#dataDir = data;
     this.#plugins = plugins;
     this.#access = access;
+    this.#lock = new PluginLock(access !== undefined);
     this.#copy = new StoreCopy(data, access?.wasRead);
   }
 
@@ -120,16 +117,18 @@ export class DirectoryStores {
     const factory = this.#plugins.given.logStore ?? openWal;
     const isBuiltIn = isBuiltInPlugin(factory);
     const recorded = await this.#readRecord('logStore', directory, isBuiltIn);
-    if (!isBuiltIn && this.#access?.readOnly !== 'shared' && !this.#isLocked) await refuseLocked(directory);
+    const needsLock = !isBuiltIn && this.#access?.readOnly !== 'shared' && !this.#lock.isHeld;
+    if (needsLock) await refuseLocked(directory);
     const isCopied =
       !isBuiltIn && this.#access !== undefined && !(await isKeptElsewhere('logStore', directory));
     if (isCopied && this.#access?.readOnly === true) await this.#lockOriginal(directory);
     const place = await this.#createContext('logStore', directory, platform, isBuiltIn, isCopied);
     const context = { ...place, node, accept, progress, ...(isBuiltIn ? { options: wal } : {}) };
-    const store = await this.#open<LogStoreContext, LogStore>('logStore', factory, context, recorded);
+    const open = () => this.#open<LogStoreContext, LogStore>('logStore', factory, context, recorded);
+    const store = await (needsLock && !isCopied
+      ? this.#lock.openLocked(place.disk, directory, platform.logger, open)
+      : open());
     await closeOnError(store, async () => {
-      if (!isBuiltIn && !isCopied && this.#access?.readOnly !== 'shared')
-        await this.#lockForPlugin(place.disk, directory, platform);
       if (recorded?.durable && recorded.incarnation !== store.identity.incarnation)
         throw logMismatchError(directory, store, isCopied);
       accept(store.groups);
@@ -176,7 +175,7 @@ export class DirectoryStores {
   /** Releases the directory, and removes its copy. Call it after the stores have closed. */
   async release(): Promise<void> {
     this.#watch?.close();
-    for (const release of this.#cleanups.splice(0)) await release();
+    await this.#lock.release();
     await this.#copy.remove();
   }
 
@@ -267,40 +266,9 @@ export class DirectoryStores {
       : new SmaltiError(code, message, { cause: error, details, retryable });
   }
 
-  /** Takes the lock by which other commands recognize a running node. Returns the error if it could not be taken. */
-  #holdLock(disk: Disk): Promise<DiskError | null> {
-    return new Promise((resolve) => {
-      disk.lock(NODE_LOCK, (error, lock) => {
-        this.#isLocked ||= error === null;
-        if (error === null) this.#cleanups.push(() => new Promise((done) => lock.release(() => done())));
-        resolve(error);
-      });
-    });
-  }
-
-  /** Locks the directory of a log store plugin. If the lock is already held, that store has taken it. */
-  async #lockForPlugin(disk: Disk, directory: string, { logger }: Platform): Promise<void> {
-    const error = await this.#holdLock(disk);
-    if (error === null || error.code === 'locked' || this.#access !== undefined) return;
-    const problem = `${directory} cannot be locked (${error.message})`;
-    const facts = { cause: error, details: { directory } };
-    if (error.code === 'io') throw new SmaltiError('STORAGE_FAILED', `${problem}; check the disk`, facts);
-    if (error.code === 'full' && !NO_SPACE_ERROR_CODES.has(Object(error.cause).code))
-      throw new SmaltiError('STORAGE_FULL', `${problem}; check the limits on open files and memory`, {
-        ...facts,
-        retryable: true,
-      });
-    // The plugin may keep its log elsewhere, so the node can work although it cannot write the lock's files.
-    logger.warn(
-      `${problem}, so this node runs without the lock: make sure that no other process opens the directory. ` +
-        'Check its permissions and free space, then restart the node',
-      { directory },
-    );
-  }
-
   /** Keeps nodes out of the directory while a plugin reads its copy. A directory on a read-only mount cannot be locked, and needs no lock. */
   async #lockOriginal(directory: string): Promise<void> {
-    const error = await this.#holdLock(await openDisk(directory, this.#access));
+    const error = await this.#lock.take(await openDisk(directory, this.#access));
     if (error?.code !== 'locked') return;
     const message = `${directory} is in use (${error.message}); stop that process first`;
     throw new SmaltiError('STORAGE_LOCKED', message, { details: { directory } });
