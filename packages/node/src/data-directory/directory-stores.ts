@@ -277,10 +277,15 @@ export class DirectoryStores {
 
 /**
  * Refuses a directory that a process on this machine has locked. It takes no lock itself.
- * @throws SmaltiError `STORAGE_LOCKED`.
+ * @throws SmaltiError `STORAGE_LOCKED`, `STORAGE_ACCESS`.
  */
 export async function refuseLocked(directory: string): Promise<void> {
-  const holder = await findHolder(directory, NODE_LOCK).catch(() => null);
+  const holder = await findHolder(directory, NODE_LOCK).catch((error: NodeJS.ErrnoException) => {
+    // Opening the directory reports why it cannot be found.
+    if (error.syscall === 'stat') return null;
+    const message = `the lock of ${directory} cannot be checked (${error.code}); check the limits on open files and memory`;
+    throw new SmaltiError('STORAGE_ACCESS', message, { cause: error, details: { directory } });
+  });
   if (holder === null || !holder.isSeen) return;
   const message = `${directory} is in use by ${holder.name}. Two nodes cannot share a directory`;
   throw new SmaltiError('STORAGE_LOCKED', message, { details: { directory } });

@@ -1,4 +1,5 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
@@ -59,6 +60,18 @@ describe('a log store plugin without a lock of its own', () => {
       return memoryStore(context);
     });
     await close();
+  });
+
+  it('names the cause if the lock cannot be checked for lack of file descriptors', async () => {
+    const connect = vi.spyOn(Socket.prototype, 'connect').mockImplementation(function (this: Socket) {
+      process.nextTick(() => this.emit('error', Object.assign(new Error('injected'), { code: 'EMFILE' })));
+      return this;
+    });
+    onTestFinished(() => connect.mockRestore());
+    await expect(openLog(memoryStore)).rejects.toMatchObject({
+      code: 'STORAGE_ACCESS',
+      message: expect.stringContaining('EMFILE'),
+    });
   });
 });
 

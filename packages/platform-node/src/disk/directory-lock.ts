@@ -3,7 +3,7 @@ import { readFile, stat, unlink, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { type DiskCallback, DiskError, type DiskLock } from '@smalti/core';
-import { toDiskError } from './disk-errors.ts';
+import { isResourceError, toDiskError } from './disk-errors.ts';
 import { lockFile } from './file-lock.ts';
 import { PRIVATE_FILE } from './private-modes.ts';
 import { retryFileCall } from './retry.ts';
@@ -52,7 +52,7 @@ export interface LockHolder {
  * Returns the holder of the lock `name` in a directory, or null if it is free. It does not try to acquire the lock, so it never
  * makes a concurrent attempt fail.
  *
- * @throws the system's error if the directory does not exist.
+ * @throws the system's error if the directory does not exist, or this process lacks file descriptors or memory.
  */
 export async function findHolder(folder: string, name: string): Promise<LockHolder | null> {
   const found = await stat(folder, { bigint: true });
@@ -61,7 +61,8 @@ export async function findHolder(folder: string, name: string): Promise<LockHold
   try {
     if (await isSocketHeld(found, name)) return { name: holder, isSeen: true };
   } catch (error) {
-    // A lock that cannot be checked counts as held.
+    if (isResourceError(error as Error)) throw error;
+    // A lock that can never be checked counts as held.
     return { name: `${holder} (assumed, because ${(error as Error).message})`, isSeen: true };
   }
   const [, host] = /^process \d+ on (.+)$/.exec(note) ?? [];

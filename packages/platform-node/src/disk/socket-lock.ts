@@ -4,6 +4,7 @@ import { unlink } from 'node:fs/promises';
 import { connect, createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { isResourceError } from './disk-errors.ts';
 
 /*
  * A listening socket is a lock that lasts exactly as long as its process, on any file system. Its name is derived from the
@@ -43,7 +44,7 @@ export async function lockSocket(folder: BigIntStats, name: string): Promise<Soc
 /**
  * Returns true if the lock `name` for a directory is held. The check does not affect the holder.
  *
- * @throws if this process may not use Unix sockets.
+ * @throws if this process may not use Unix sockets, or lacks file descriptors or memory.
  */
 export async function isSocketHeld(folder: BigIntStats, name: string): Promise<boolean> {
   return await isListening(addressOf(folder, name));
@@ -97,6 +98,8 @@ function isListening(address: string): Promise<boolean> {
     socket.once('connect', () => answer(true));
     socket.once('error', (error: NodeJS.ErrnoException) => {
       if (error.code === 'EAFNOSUPPORT') reject(new Error(NO_UNIX_SOCKETS, { cause: error }));
+      // `EAGAIN` means that the holder's backlog is full.
+      else if (isResourceError(error) && error.code !== 'EAGAIN') reject(error);
       else answer(error.code !== 'ECONNREFUSED' && error.code !== 'ENOENT');
     });
   });
