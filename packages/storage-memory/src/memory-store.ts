@@ -66,6 +66,8 @@ export class MemoryStore implements LogStore {
   readonly #host: LogHost;
   #fault: SmaltiError | null = null;
   #hasCrashed = false;
+  #isClosing = false;
+  #holdsData = true;
   #onFault: ((error: SmaltiError) => void) | null = null;
 
   constructor(options: MemoryStoreOptions) {
@@ -115,13 +117,15 @@ export class MemoryStore implements LogStore {
   close(done: StoreCallback): void {
     if (this.#fault !== null) {
       const error = this.#fault;
-      this.data.inUse = false;
+      // A pending close releases the data itself, after the changes before it.
+      if (!this.#isClosing) this.#releaseData();
       this.#defer(() => done(error.code === 'STORAGE_CLOSED' ? null : error));
       return;
     }
     this.#fault = new SmaltiError('STORAGE_CLOSED', `the store of ${this.identity.node} is closed`);
+    this.#isClosing = true;
     const keep = (): null => {
-      this.data.inUse = false;
+      this.#releaseData();
       return null;
     };
     this.#queue.submit({ owner: this, keep, done });
@@ -135,7 +139,7 @@ export class MemoryStore implements LogStore {
     this.#hasCrashed = true;
     for (const change of this.#queue.takeAll().slice(0, kept)) change.keep();
     this.#fault = new SmaltiError('STORAGE_CLOSED', `the store of ${this.identity.node} has crashed`);
-    this.data.inUse = false;
+    this.#releaseData();
   }
 
   /** Simulates a permanent disk failure, for tests. All pending and later calls fail. */
@@ -146,11 +150,17 @@ export class MemoryStore implements LogStore {
     this.#fault = error;
     const pending = this.#queue.takeAll();
     // A close that fails still releases the data.
-    if (pending.some(({ owner }) => owner === this)) this.data.inUse = false;
+    if (this.#isClosing) this.#releaseData();
     this.#defer(() => {
       for (const { done } of pending) done(error);
       if (pending.length === 0) this.#onFault?.(error);
     });
+  }
+
+  /** Releases the data only once, because another store may be using it afterwards. */
+  #releaseData(): void {
+    if (this.#holdsData) this.data.inUse = false;
+    this.#holdsData = false;
   }
 
   #alreadyOpenError(group: GroupId): SmaltiError | null {

@@ -54,6 +54,25 @@ describe('the memory store', () => {
     );
   });
 
+  it.each(['close', 'crash'] as const)('leaves the lock of its successor alone in a late %s', (call) => {
+    const { sim, store } = setup();
+    sim.call((done) => store.close(done));
+    setup(store.data);
+    if (call === 'close') sim.call((done) => store.close(done));
+    else store.crash();
+    expect(() => setup(store.data)).toThrow(expect.objectContaining({ code: 'STORAGE_LOCKED' }));
+  });
+
+  it('keeps its lock in a repeated close until the pending changes are complete', () => {
+    const { sim, store, log } = setup();
+    log.write({ entries: entries(1, 1) }, () => {});
+    store.close(() => {});
+    store.close(() => {});
+    expect(() => setup(store.data)).toThrow(expect.objectContaining({ code: 'STORAGE_LOCKED' }));
+    sim.runSync(100);
+    expect(setup(store.data).log.last.index).toBe(1);
+  });
+
   it('fails permanently after fail()', () => {
     const { sim, store, log } = setup();
     const codes: (string | undefined)[] = [];
