@@ -1,5 +1,7 @@
-/** The responses of `/queues`, `/jobs`, `/batches`, `/schedules`, `/stored-schedules`, `/tasks` and `/locks`.
- * Optional fields are absent on nodes of release 0.3.0. Times are calendar time, in milliseconds since 1970. Texts come from users. */
+/**
+ * The responses of `/queues`, `/jobs`, `/batches`, `/schedules`, `/stored-schedules`, `/tasks` and `/locks`. Optional fields are absent on
+ * nodes of release 0.3.0. Times are calendar time, in milliseconds since 1970. Texts come from users.
+ */
 
 import type { BatchView, QueueLimitsView } from '@smalti/keyspace/wire';
 

@@ -136,7 +136,10 @@ export class ExploreError extends Error {
   }
 }
 
-/** Explores a scenario on clusters that run a service. A seed determines the `random` of a handler's context, but not `Math.random`. */
+/**
+ * Runs a scenario once for each seed, each time on a new test cluster that runs a service. The seed determines the faults and the `random`
+ * of a handler's context, but not `Math.random`.
+ */
 export function explore<Commands, Queries>(
   options: ExploreOptions & { readonly machine: ServiceDefinition<Commands, Queries> },
   scenario: (run: ServiceExploration<Commands, Queries>) => unknown,

@@ -331,7 +331,7 @@ export const PROMISES = {
   'clients-keep-trying': {
     subject: 'Clients and tickets',
     text: 'A client gives up only when the nodes have refused every attempt.',
-    conditions: '[The time](../api/client.md#smalticlientfailed) depends on the refusal.',
+    conditions: '[The time](client.md#when-a-client-gives-up) depends on the refusal.',
   },
   'tickets-expire': {
     subject: 'Clients and tickets',

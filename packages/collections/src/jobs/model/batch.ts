@@ -102,8 +102,8 @@ const ownBatchHandles = new WeakSet<Batch>();
  * job that waits for a run is *held*. A run ends once all its members have finished and at least one held job has stopped waiting for it.
  * Cancelling a run also ends it.
  *
- * A run is kept while a live or dead job refers to it, and then for an hour. A run from {@link open} that has had no held job yet is kept
- * for `keepMs` instead of an hour.
+ * A run is kept while a live or dead job refers to it, and then for an hour. A run from {@link open} is kept for `keepMs` instead, until a
+ * held job has stopped waiting for it or you cancel it.
  *
  * A run keeps its members' results as JSON: up to 1 MiB each, and 64 MiB in all. Once no job refers to a run, its results are deleted when
  * you cancel the run, or when [memory is short](docs/reference/memory.md).

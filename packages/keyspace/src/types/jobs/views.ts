@@ -1,8 +1,10 @@
 import type { RunReference } from '../batches/views.ts';
 import type { ScheduleRecord } from '../schedules/views.ts';
 
-/* The queries on queues answer with these objects as JSON. Their texts are latin1, like all stored texts, and their times are group time.
- * Only the occurrences of schedules are dates, in calendar time. */
+/*
+ * The queries on queues answer with these objects as JSON. Their texts are latin1, like all stored texts, and their times are group time.
+ * Only the occurrences of schedules are dates, in calendar time.
+ */
 
 import type { FailedAttemptView } from './job-notes.ts';
 import type { QueueSettings } from './queue-settings.ts';
