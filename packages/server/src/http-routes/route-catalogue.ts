@@ -69,9 +69,9 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
     path: '/readyz',
     needs: 'nothing',
     answer:
-      '200 while the node is the leader or follows one, has applied the entries committed before that, and is not stalled; ' +
-      'otherwise 503 with the reason. Also 200 with `"status":"waiting"` while a new group waits for nodes that do not ' +
-      'respond at all.',
+      '200 if the node leads or follows a leader, has applied the entries that were committed when it began to do so, and is not ' +
+      'stalled; otherwise 503 with the reason. A non-ephemeral node of a new group also returns 200, with `"status":"waiting"`, ' +
+      'while it waits for peers that have never responded.',
   },
   {
     method: 'GET',

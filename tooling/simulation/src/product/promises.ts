@@ -255,7 +255,7 @@ export const PROMISES = {
     subject: 'Jobs',
     text: 'A batch counts each of its jobs once, and its results are those of its jobs.',
     conditions:
-      'A run expires an hour after its last job, but an opened one awaits its held job for `keepMs`. A stored result is dropped only if no job refers to its run.',
+      'A run is deleted an hour after its last job. A run from `batch.open()` is kept for `keepMs` instead, until a held job has stopped waiting for it or it is cancelled. A stored result is dropped only if no job refers to its run.',
   },
   'cancelled-runs-stop': {
     subject: 'Jobs',
@@ -269,13 +269,15 @@ export const PROMISES = {
   },
   'steps-are-ordered': {
     subject: 'Jobs',
-    text: 'No step starts once its attempt has failed, and a race of steps keeps its winner.',
-    conditions: 'A running step may call nested ones. The racing steps are called together.',
+    text: 'No step starts once its attempt has failed. A `Promise.race` of steps has the same winner in every attempt.',
+    conditions:
+      'A step that is still running can start nested steps after the failure. The handler must call the racing steps together.',
   },
   'steps-move-on': {
     subject: 'Jobs',
-    text: 'Steps use no attempt during an upgrade, and do not stop a queue while memory is full.',
-    conditions: 'Some job can start under the limits of its queue, and finish within the memory reserve.',
+    text: 'A step that is refused during an upgrade costs its job no attempt. Steps that wait for memory do not stop their queue.',
+    conditions:
+      'At least one job must be able to start under the limits of its queue, and to finish within the memory reserve.',
   },
   'deadlines-hold': {
     subject: 'Jobs',
@@ -347,7 +349,7 @@ export const PROMISES = {
     subject: 'Services',
     text: 'One run of a handler takes effect for each successful call, and the caller gets the result of that run. The run sees all earlier writes. Random numbers, later edits and damaged chunks change no committed outcome.',
     conditions:
-      'A handler can run again after a leader change, so it must have no effects outside the state. Handlers stay unchanged while a log holds their calls from `defineMachine`.',
+      'A handler can run again after a leader change, so it must have no effects outside the state. After a switch from `defineMachine`, you must not edit a handler while a log still holds calls from before the switch.',
   },
   'failed-calls-store-nothing': {
     subject: 'Services',
