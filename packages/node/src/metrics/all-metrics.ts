@@ -90,7 +90,7 @@ const QUEUE_OR_OTHER_LABEL = { queue: `the name of the queue, or \`${OTHER_QUEUE
 export const workersMetric: NumberMetric = gauge(
   'queue.workers',
   '{worker}',
-  'The running `work()` calls of the queue in the whole cluster. While a member does not report, it is a lower bound, and absent instead of 0.',
+  'The running `work()` calls of the queue in the whole cluster. While a member does not report its workers, the value is a lower bound, and a value of 0 is omitted.',
   (from) => perQueue(from, ({ name }) => scanWorkOnce(from)?.workers?.counts.get(name) ?? null, add),
   QUEUE_OR_OTHER_LABEL,
 );
@@ -113,7 +113,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     gaugeOfGroup(
       'node.online',
       '',
-      '1 while the node is the leader or follows one, and has applied the entries committed before that.',
+      '1 while the node is the leader or follows one, and has applied the entries that were committed when it began to lead or follow.',
       ({ service }) => oneIf(service.online),
     ),
     gaugeOfGroup(
@@ -178,7 +178,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     statusGauge(
       'member.silence',
       's',
-      'Time since the last message from the member. The leader reports it for all other members, and they report it for the leader.',
+      'Time since the last message from the member. The leader reports it for every other member. A follower reports it only for the leader.',
       (status) => perPeer(status, ({ heardMs }) => toSeconds(heardMs)),
       MEMBER_LABEL,
     ),
@@ -360,7 +360,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     statusGauge(
       'checkpoint.divergence.alarm',
       '',
-      "1 from the time that the node's state diverged from the majority's until an operator removes the saved state, and from a disputed checkpoint until one is agreed.",
+      "1 after the node's state has diverged from the majority's, until an operator removes the saved state. Also 1 after a disputed checkpoint, until a later checkpoint is agreed.",
       ({ checkpoints }) => oneIf(checkpoints?.divergenceAlarm !== undefined),
     ),
     statusGauge(

@@ -230,8 +230,8 @@ export const SETTINGS = {
     option: 'ephemeral',
     type: booleanType,
     help:
-      'The data directory does not outlive this process. The node leaves the group when it stops, is replaced and removed soon after ' +
-      'a crash, and is ready only when it is safe to stop the next node.',
+      'The data directory does not outlive this process. The node leaves the group when it stops. If it crashes, the group soon ' +
+      'replaces and removes it. The node reports ready only when it is safe to stop another node.',
   },
   bootstrap: {
     flag: 'bootstrap',
@@ -399,7 +399,7 @@ export const SETTINGS = {
     option: 'ticketClientId',
     server: true,
     type: valueType(checks.text, 'id'),
-    help: "Accept the ticket issuer's tokens that have no audience if their client_id is this text and their token_use is access, as with Amazon Cognito.",
+    help: "Also accept the ticket issuer's tokens that have no audience, as with Amazon Cognito. Such a token must have this text as its client_id, and access as its token_use.",
   },
   requireJoinTicket: {
     flag: 'require-join-ticket',
@@ -513,7 +513,7 @@ export const SETTINGS = {
     option: 'archiveGenerations',
     type: valueType(countCheck(1_000), 'count', 'number'),
     defaultText: '2',
-    help: 'How many of the newest generations the archive keeps. Each is a full copy with its increments. If this is set to 1 or 2, the other generations of the last 24 hours are not kept.',
+    help: 'How many of the newest generations the archive keeps. Each is a full copy with its increments. Without this setting, the archive also keeps the generations of the last 24 hours; setting it to 1 or 2 turns that off.',
   },
   archiveDays: {
     flag: 'archive-days',
@@ -527,7 +527,7 @@ export const SETTINGS = {
     option: 'archiveLayout',
     type: valueType(checks.archiveLayout, 'layout', "'auto' | '2'"),
     defaultText: 'auto',
-    help: 'With 2, the group switches to layout 2 of the archive although another cluster uses the same location. Releases up to 0.6.0 then refuse to restore from that location.',
+    help: 'With 2, the group switches to layout 2 of the archive even if another cluster uses the same location. Releases up to 0.6.0 then refuse to restore from that location.',
   },
   scriptTimeLimitMs: {
     flag: 'script-time-limit',

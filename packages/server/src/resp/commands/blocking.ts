@@ -25,7 +25,7 @@ export const blockingCommands: readonly RespCommand[] = [
     keys: [1, -2, 1],
     summary: 'Pops the first element of a list, blocking until there is one.',
     differs:
-      'See [blocked clients](redis-messages.md#blocked-clients). A client that has closed its sending side gets an element that was already there, if the pop commits within a second after the node has read the request. The node takes 90 ms to check that such a client still reads, and otherwise puts the element back. The element is lost if the reset of a closed client takes longer to arrive.',
+      'See [blocked clients](redis-messages.md#blocked-clients). A client that has closed its sending side still gets an element that was already in the list. For that, the pop must commit within a second after the node has read the request. The node then checks for 90 ms whether the client still reads, and puts the element back if the connection is reset. If the client has gone but its TCP reset arrives after those 90 ms, the element is lost.',
     run: (call) => popElement(call, 'left'),
   },
   {

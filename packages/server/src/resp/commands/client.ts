@@ -45,7 +45,7 @@ export const clientCommand: RespCommand = {
   summary: "Names the connection, or lists, unblocks and closes this node's connections.",
   differs:
     'Supports `SETNAME`, `GETNAME`, `ID`, `SETINFO`, `INFO`, `LIST`, `KILL`, `UNBLOCK`, `NO-EVICT` and `NO-TOUCH`. ' +
-    '`REPLY` is supported outside `MULTI`. If it is refused, the connection is closed.',
+    '`REPLY` is supported outside `MULTI`. If `CLIENT REPLY` is refused, the connection is closed.',
   inTransaction: 'after',
   hasSubcommands: true,
   run: subcommands({

@@ -25,7 +25,7 @@ export const sentinelCommand: RespCommand = {
   group: 'server',
   summary: 'Directs a client to a working node.',
   differs:
-    'See [failover](../guides/redis.md#failover-with-sentinel-clients). `SLAVES` lists no node, and `REPLICAS` lists the nodes other than the master. Events are published for the configured master names, and for the last 32 names that clients have asked for. `INFO` reports the mode `sentinel` to a connection that has sent `SENTINEL`, unless it has also sent a command other than `AUTH`, `HELLO`, `PING`, `INFO`, `ROLE` and subscriptions.',
+    'See [failover](../guides/redis.md#failover-with-sentinel-clients). `SLAVES` lists no node, and `REPLICAS` lists the nodes other than the master. Events are published for the configured master names, and for the last 32 names that clients have asked for. `INFO` reports the mode `sentinel` to a connection that has sent `SENTINEL`. That holds only while the connection has sent no other commands than `AUTH`, `HELLO`, `PING`, `INFO`, `ROLE` and subscriptions.',
   inTransaction: 'after',
   hasSubcommands: true,
   run: subcommands({

@@ -61,7 +61,8 @@ export function serverCommands(table: () => CommandTable): readonly RespCommand[
       arity: 3,
       flags: ['noscript'],
       summary: 'Returns how many replicas have the earlier writes of this connection.',
-      differs: 'Never waits: every write is on a majority before its reply. Returns that majority minus one.',
+      differs:
+        'Never waits: every write is on a majority before its reply. Returns the size of a majority minus one.',
       run: withArgs(runWait),
     },
     {
