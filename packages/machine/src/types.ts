@@ -187,8 +187,8 @@ export interface MachineQuery {
 /** A call of a command, with its input validated and encoded. */
 export interface MachineCommand extends MachineQuery {
   /**
-   * The machine version that introduced the command. The log entry includes this number, so that a replica whose code lacks the command can
-   * also reject a call that came too early.
+   * The machine version that introduced the command. The log entry includes this number, so that every replica can reject a call from
+   * before that version was active, even a replica whose code lacks the command.
    */
   readonly since: number;
 }

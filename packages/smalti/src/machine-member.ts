@@ -58,8 +58,8 @@ export class MachineMember<Command, Query, Result> implements AsyncDisposable {
   }
 
   /**
-   * Leaves the group for good, and closes. A voter first hands its vote to a caught-up learner. If there is none, the voter waits for one,
-   * unless the group already has more voters than its target. To rejoin, the process needs an empty directory.
+   * Leaves the group for good, and closes. A voter first hands its vote to a caught-up learner. If there is no such learner, the voter
+   * waits for one. It does not wait if the group already has more voters than its target. To rejoin, the process needs an empty directory.
    *
    * @throws SmaltiError `TIMEOUT` if no replacement was ready in time. The process then stays a member, and stays open.
    */

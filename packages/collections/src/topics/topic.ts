@@ -47,8 +47,8 @@ const LAGGED_EVENT = Object.freeze({ type: 'lagged' } as const);
  * A topic carries messages that are not stored. A ticket needs `read` on its name to subscribe, and `write` to publish.
  *
  * It is the [Redis channel](docs/reference/redis-messages.md#publish-and-subscribe) of the same name, and has that channel's limits. It
- * receives the messages of Lua scripts and `MULTI` in log order. The first time that a group publishes messages in that way, a subscription
- * that began just afterwards can still receive them.
+ * receives the messages of Lua scripts and `MULTI` in log order. When a script or a `MULTI` publishes for the first time in a group, its
+ * messages can also reach a subscription that began just after they were published.
  */
 export class Topic<T> {
   readonly #client: Backend;

@@ -33,8 +33,8 @@ export interface TicketGrants {
    * that knows a job's timestamp therefore needs about 50 days on one node to guess the id. If anybody can get tickets for new
    * subjects, as with open sign-up, keep `keepResultMs` short, or give each user a queue of their own.
    *
-   * A `dedupKey` is no secret: a holder that guesses one learns the id of its job, and can replace that job's value and deadline with
-   * `debounceMs`.
+   * Do not treat a `dedupKey` as a secret. A holder that guesses the key learns the id of its job. With `debounceMs`, the holder can also
+   * replace that job's value and deadline.
    */
   readonly put?: readonly string[];
   /**

@@ -41,8 +41,8 @@ export interface CheckpointOwner {
  * and cannot join a group whose log is compacted. The sync strategies must allow compaction too, which `logReplay()` alone never does.
  * Entries that a node still needs to catch up are kept.
  *
- * Checkpoints and installs time out only if they stop making progress. Peers keep an outdated checkpoint for one joining node for at
- * most the `maxLeaseMs` of `snapshotSync`, by default six hours, so raise that option for slower transfers.
+ * Checkpoints and installs time out only if they stop making progress. But peers keep an outdated checkpoint for a joining node only for a
+ * limited time: the `maxLeaseMs` of `snapshotSync`, by default six hours. Raise that option if a transfer takes longer.
  */
 export interface CheckpointOptions {
   /**
@@ -72,8 +72,8 @@ export interface CheckpointOptions {
   readonly fullEveryMs?: number;
   /**
    * How many bytes of log are kept before the newest checkpoint, for slightly lagging followers. The log is always kept back to the
-   * second-newest checkpoint, in case the newest is corrupt. Default 16 MiB. By default, a paged node also does not compact its log below
-   * half the size of its state, or below 256 MiB if that is less.
+   * second-newest checkpoint, in case the newest is corrupt. Default 16 MiB. If this option is not set, a paged node also keeps a minimum
+   * of log: half the size of its state or 256 MiB, whichever is less.
    */
   readonly keepBytes?: number;
   /**

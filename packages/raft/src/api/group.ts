@@ -210,10 +210,9 @@ export interface JoinOptions<Command, Query, Result> {
    */
   readonly leadAloneAtOnce?: boolean;
   /**
-   * Declares that only this node's previous process could hold the leases in the stored state, so that all their holders have stopped. If
+   * Declares that the holders of all leases in the stored state have stopped, because only this node's previous process could hold them. If
    * the node is the only member, those leases then keep expiring during its downtime: the runtime does not call `timeJumped` to extend
-   * them. Never set this option if a client can outlive the node, because a wrong clock would end that client's lease early. Default
-   * false.
+   * them. Never set this option if a client can outlive the node, because a wrong clock would end that client's lease early. Default false.
    */
   readonly leasesAreOrphaned?: boolean;
   /**

@@ -11,8 +11,8 @@ export interface StoreContext extends Platform {
   readonly file: string;
   /**
    * The original directory. Only `smalti doctor` and `smalti recover` set it, because these commands may pass a temporary copy as
-   * `directory`. A store that keeps data elsewhere should then derive that location from this path, open it read-only, and expect that a
-   * node may be using it.
+   * `directory`. If a store keeps data outside its directory, it should then derive the location of that data from `copyOf`. It should open
+   * the data read-only, because a node may be using it.
    *
    * The copy keeps the plugin from changing the original. A store without any files in its directory is opened in place. `recover` also
    * opens a checkpoint store in place, except in a dry run.

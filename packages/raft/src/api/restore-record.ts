@@ -2,8 +2,8 @@
  * The durable record that a node is the first one of a restored or recovered cluster, and that this cluster is still forming. The log
  * cannot show this: a cluster that was bootstrapped alone has the same first entry.
  *
- * While the record exists, the node adds each uninitialized node among its `peers` to the cluster, once. As the only voter, it does not
- * lead while a node at one of its `join` or discovered addresses belongs to another cluster.
+ * While the record exists, the node adds each uninitialized node among its `peers` to the cluster, once. While it is the only voter, the
+ * node also refuses to lead if it finds another cluster at a `join` address or a discovered address.
  */
 export interface RestoreRecord {
   /** The id of the new cluster. The record is ignored if the log belongs to another one. */

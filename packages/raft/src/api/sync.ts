@@ -9,7 +9,7 @@ export interface SyncStatus {
   /** The active session, or null. It is also null during the backoff after all strategies have failed. */
   readonly session: {
     readonly strategy: string;
-    /** The strategy that fetches, such as `snapshot-sync`, once a `strategy` such as `auto-sync` has chosen it. */
+    /** Set when `strategy` has delegated the session, as `auto-sync` does. It names the chosen strategy, such as `snapshot-sync`. */
     readonly chosenStrategy?: string;
     readonly epoch: number;
     /** The session's start time, in milliseconds on the monotonic clock. */

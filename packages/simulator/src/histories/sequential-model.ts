@@ -31,9 +31,9 @@ export interface SequentialModel<State extends NonNullable<unknown>, Input, Outp
    * that state may be useful to `operation`, which would come next or after further open operations. An open operation is not tried if its
    * state is useful to no operation. Return true if unsure, which is also the default.
    *
-   * For a completed operation, return false if it overwrites the whole state, or if its output cannot match even after any open
-   * operations for which this method returns false. For an open operation, return true if it may lead to a state that completed operations
-   * need, and this method's results for those completed operations do not already account for that.
+   * If `operation` is completed, return false in two cases. Either it overwrites the whole state, or its output cannot match `state`, even
+   * after any open operations for which this method returns false. If `operation` is open, return true if it may lead to a state that a
+   * completed operation needs. That is unnecessary if this method's result for the completed operation already accounts for the open one.
    */
   mayServe?(state: State, operation: Operation<Input, Output>): boolean;
   /** Describes an operation briefly, for explanations. The default is its input and output as JSON. */

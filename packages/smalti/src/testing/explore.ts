@@ -71,9 +71,10 @@ export interface Exploration<Node = Smalti> {
    *
    * - Crashes, pauses, partitions and cuts of single links begin at random times, and each lasts up to 45 seconds. Several processes can be
    *   down at once.
-   * - Some crashes happen just before a write, or between its commit and its result, so they also interrupt a handler that takes no time.
-   * - A process that holds a lock or a job can be paused at any sleep, read or write, until 5 to 25 seconds after its lease has ended. Such
-   *   a pause ends at most a minute after `ms`, so pass an `ms` above your longest lease.
+   * - Some crashes happen just before a write, or between the write's commit and its result. So even a handler that takes no virtual
+   *   time can be interrupted.
+   * - A process that holds a lock or a job can be paused at any sleep, read or write. The pause lasts until 5 to 25 seconds after the lease
+   *   has ended, but ends at the latest a minute after `ms` has passed. So pass an `ms` above your longest lease.
    * - No fault begins while a retried job has almost used up its attempts or leases. So faults alone do not move a job with the default
    *   limits to the dead-letter queue.
    *

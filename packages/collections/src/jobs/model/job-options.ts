@@ -143,9 +143,9 @@ export interface PutOptions<V = unknown> extends CallOptions, JobOptions, Produc
   /**
    * Jobs with the same key, such as a tenant, run one at a time and in order. The queue's `keyConcurrency` allows more at a time.
    *
-   * A job keeps its turn through backoff and lost leases, until it completes, dies or is cancelled. A job with `delayMs` gets its place
-   * among the jobs of its key once it is due and a worker asks for jobs. Priorities do not reorder a key's jobs. Keys take turns, so a key
-   * with a million jobs delays another key's job by at most `keyConcurrency` starts.
+   * A job keeps its turn through backoff and lost leases, until it completes, dies or is cancelled. A job with `delayMs` joins the order of
+   * its key's jobs only when it is due and a worker asks for jobs. Priorities do not reorder a key's jobs. Keys take turns, so a key with a
+   * million jobs delays another key's job by at most `keyConcurrency` starts.
    */
   readonly key?: JobKey<V>;
   /**
@@ -157,8 +157,9 @@ export interface PutOptions<V = unknown> extends CallOptions, JobOptions, Produc
    * Decides how long a job holds its deduplication key. A dead job that is requeued takes its key back, unless it had `afterMs`.
    *
    * - With `finished`, the default, the key is held until the job completes, dies or is cancelled. So each key has at most one live job.
-   * - With `started`, it is held until a worker takes the job. Use this for a job that must run again if its data changes meanwhile. The
-   *   next job waits until the started one has finished, and only then gets its place among the jobs of its `key`.
+   * - With `started`, it is held until a worker takes the job. Use this for a job that must run again if its data changes
+   *   meanwhile. The next job with that deduplication key waits until the started job has finished. Only then does it join the
+   *   order of the jobs with its `key`.
    * - Use `{ afterMs }` for throttling, and for repeating a `put` whose outcome is unknown.
    */
   readonly dedupUntil?:

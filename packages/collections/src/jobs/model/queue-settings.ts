@@ -14,8 +14,9 @@ import { MAX_COUNT, parseMs, RESEND_DELAY_MS } from './job-options.ts';
  * Limits that apply to all workers of a queue together. They are stored in the group, and a limit that is not given keeps its value. `work`
  * and `configure` both set them, and the last call wins.
  *
- * The limits count the jobs that hold a lease, not the handlers that are running. So a handler can overlap the next job of its key if it
- * keeps running after it has lost its lease, or for more than `leaseMs` after its time limit.
+ * The limits count the jobs that hold a lease, not the handlers that are running. So the next job of a key can start while the
+ * previous handler still runs. That happens if the handler continues after it has lost its lease, or continues for more than
+ * `leaseMs` after its time limit.
  */
 export interface QueueLimits {
   /**

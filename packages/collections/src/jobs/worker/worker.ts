@@ -41,8 +41,9 @@ export interface WorkOptions extends QueueLimits {
    */
   readonly retryMs?: number | ((attempt: number) => number);
   /**
-   * The policy for a handler that ignores `job.signal` after its time limit. With `wait`, the default, it counts against `concurrency` until
-   * it ends. With `abandon`, the worker stops counting it when its attempt has failed, so any number of such handlers can pile up.
+   * The policy for a handler that ignores `job.signal` after its time limit. With `wait`, the default, the handler counts
+   * against `concurrency` until it ends. With `abandon`, the handler stops counting once its attempt has failed, so any number
+   * of such handlers can pile up.
    */
   readonly onTimeLimit?: 'wait' | 'abandon';
   /**

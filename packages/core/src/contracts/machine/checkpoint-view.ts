@@ -36,8 +36,9 @@ export interface CheckpointView {
   /** Returns the items `from`, inclusive, to `to`, exclusive. Their leaves are not added to the cache, so a scan evicts nothing. */
   items(from: number, to: number): readonly SnapshotItem[];
   /**
-   * Returns a span for `Snapshot.spans`, which declares that the snapshot has these items unchanged. A checkpoint reuses their chunks
-   * without reading them. All such spans of one snapshot must come from one view that is not released, in ascending order.
+   * Returns a span for `Snapshot.spans`, which declares that the snapshot has these items unchanged. A checkpoint reuses their
+   * chunks without reading them. Within one snapshot, all such spans must be in ascending order, and must come from the same view.
+   * That view must not be released.
    */
   span(from: number, to: number): SnapshotSpan;
   /**

@@ -37,7 +37,7 @@ export const NO_HARD_STATE: HardState = Object.freeze({
   doubt: false,
 });
 
-/** One atomic write. All of it is on disk when it succeeds, and none of it is in the log if it fails. */
+/** One atomic write. If the write succeeds, all its changes are on disk. If it fails, the log has none of them. */
 export interface LogWrite {
   /**
    * Entries from this index on are removed first. The caller has established that the removal is safe. This field must be set whenever

@@ -36,10 +36,10 @@ export interface StateSync<Machine extends AnyStateMachine, Message> {
   /** The inclusive range of message versions that the strategy supports. Two peers use the highest version they share. */
   readonly wireVersions: { readonly min: number; readonly max: number };
   /**
-   * Identifies the meaning of the strategy's messages and of the state it serves. Two nodes use a strategy together only if its name and
-   * signature are equal on both. By default the signature is also part of the GroupId. Do not include batch sizes, timeouts or
-   * preferences. If a running group is to change from one signature to another, change the name too, because the strategy's own log
-   * entries carry only its name.
+   * Identifies the meaning of the strategy's messages and of the state it serves. Two nodes use a strategy together only if its name
+   * and signature are equal on both. By default the signature is also part of the GroupId. Do not include batch sizes, timeouts or
+   * preferences. To change the signature in a running group, change the strategy's name too: the log entries of a strategy carry its
+   * name, but not its signature.
    */
   readonly signature: string;
   /**

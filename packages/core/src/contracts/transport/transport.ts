@@ -105,8 +105,9 @@ export interface Bond {
    * Queues a message. Returns false, and drops the message, if the lane's queue is full or the bond has ended. Consensus tolerates dropped messages,
    * and bulk senders wait for `writable`. This method never throws or emits an event synchronously. The caller must not modify the bytes afterwards.
    *
-   * @param topic marks a message that supersedes earlier ones with the same topic, which may be dropped if they are still queued in the
-   *   lane. Later messages may overtake it. A transport may ignore the topic and send every message in order.
+   * @param topic marks a message that supersedes earlier messages with the same topic. The transport may drop those earlier messages if
+   *   they are still queued in the lane. Later messages may overtake a message that has a topic. A transport may ignore the topic and send
+   *   every message in order.
    */
   send(lane: Lane, bytes: Uint8Array, topic?: string): boolean;
   /** Returns the bytes queued in the lane. */
