@@ -122,6 +122,21 @@ export async function connectSmalti(
  * whose `cause.reason` is `unknown-command` or `unknown-query`.
  *
  * @throws SmaltiError `VERSION_MISMATCH` if the nodes run no service, and otherwise as {@link connectSmalti} does.
+ * @example
+ * ```ts
+ * import { connectService, defineService, mapOf } from 'smalti';
+ *
+ * // In an application, the nodes' code defines `shop`, and the client imports it with `import type`.
+ * const shop = defineService({
+ *   name: 'example.com/shop',
+ *   state: { stock: mapOf<number>() },
+ *   commands: { restock: ({ stock }, item: string) => stock.update(item, (count = 0) => count + 1) },
+ * });
+ *
+ * const client = await connectService<typeof shop>('127.0.0.1:8001');
+ * await client.commands.restock('tea');
+ * await client.close();
+ * ```
  */
 export async function connectService<Service extends ServiceTypes>(
   addresses: string | readonly string[],

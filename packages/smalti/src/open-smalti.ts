@@ -27,6 +27,14 @@ const loadProtocols = async () => (await import('@smalti/server')).protocols;
  * @throws SmaltiError `BAD_OPTION` if an option is invalid, `ADDRESS_IN_USE` if a port is taken, a `STORAGE_*` code if the data directory
  *   cannot be used, or `ABORTED` if `signal` aborts. After an error, nothing is left open. As an exception, an aborted start keeps its
  *   directory and ports until a pending `open` of the state machine has settled.
+ * @example
+ * ```ts
+ * import { openSmalti } from 'smalti';
+ *
+ * const smalti = await openSmalti({ data: './data' });
+ * await smalti.map<number>('hits').increment('home', 1);
+ * await smalti.close();
+ * ```
  */
 export function openSmalti(options?: Partial<MemberOptions> & { readonly machine?: never }): Promise<Smalti>;
 /** Starts this process as a member of a group that runs a service from `defineService`, with typed commands and queries. */
@@ -88,6 +96,15 @@ const SHARED_INSTANCES = Symbol.for('smalti.shared');
  * been closed, or has failed to open, the next call opens a new one.
  *
  * The instance keeps the handlers with which it was opened. A call with another `machine` logs a warning that a restart is needed.
+ * @example
+ * ```ts
+ * import { sharedSmalti } from 'smalti';
+ *
+ * export async function countVisit(page: string): Promise<void> {
+ *   const smalti = await sharedSmalti({ data: './data' });
+ *   await smalti.map<number>('hits').increment(page, 1);
+ * }
+ * ```
  */
 export const sharedSmalti = openShared as typeof openSmalti;
 

@@ -117,6 +117,22 @@ export type ErrorCode =
 /**
  * Thrown by a state machine to reject a command, before it changes any state. A rejection is an ordinary result: every replica produces it,
  * and applying continues.
+ *
+ * @example
+ * ```ts
+ * import { RejectCommand } from 'smalti';
+ *
+ * // Part of a hand-written state machine.
+ * export class Account {
+ *   #balance = 100;
+ *
+ *   apply({ withdraw }: { withdraw: number }): number {
+ *     if (withdraw > this.#balance) throw new RejectCommand('NO_FUNDS', `the balance is only ${this.#balance}`);
+ *     this.#balance -= withdraw;
+ *     return this.#balance;
+ *   }
+ * }
+ * ```
  */
 export class RejectCommand extends Error {
   static {

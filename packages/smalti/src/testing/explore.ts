@@ -167,6 +167,17 @@ export function explore<Command, Query, Result>(
  *
  * @throws ExploreError for the first seed whose scenario or worker throws, or whose replicas of a custom machine differ at the end; or
  *   SmaltiError `BAD_OPTION` if an option is invalid.
+ * @example
+ * ```ts
+ * import { explore } from 'smalti/testing';
+ *
+ * await explore({ seeds: 10 }, async ({ cluster, injectFaults }) => {
+ *   const users = (await cluster.connect()).map<string>('users');
+ *   await users.set('ada', 'London');
+ *   await injectFaults();
+ *   if ((await users.get('ada')) !== 'London') throw new Error('the write was lost');
+ * });
+ * ```
  */
 export function explore(options: ExploreOptions, scenario: Scenario<Smalti>): Promise<void>;
 export async function explore(options: ExploreOptions, scenario: Scenario<never>): Promise<void> {

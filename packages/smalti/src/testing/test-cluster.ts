@@ -136,6 +136,17 @@ export function testCluster<Command, Query, Result>(
  * method.
  *
  * @throws SmaltiError `BAD_OPTION` if an option is invalid.
+ * @example
+ * ```ts
+ * import { testCluster } from 'smalti/testing';
+ *
+ * const cluster = await testCluster({ nodes: 3 });
+ * const users = (await cluster.connect()).map<string>('users');
+ * await users.set('ada', 'London');
+ * cluster.crash(await cluster.leader());
+ * console.log(await users.get('ada')); // London
+ * await cluster.close();
+ * ```
  */
 export function testCluster(options?: TestClusterOptions): Promise<TestCluster>;
 export function testCluster(options: TestClusterOptions = {}): Promise<unknown> {

@@ -45,6 +45,22 @@ const GAP_MS = 60_000;
  * limits that they have on a member. Scheduled tasks run only during `advance`, and nothing needs closing.
  *
  * @throws SmaltiError `BAD_OPTION` if `service` is not a result of `defineService`, or an option is invalid.
+ * @example
+ * ```ts
+ * import { defineService, mapOf } from 'smalti';
+ * import { testService } from 'smalti/testing';
+ *
+ * const shop = defineService({
+ *   name: 'example.com/shop',
+ *   state: { stock: mapOf<number>() },
+ *   commands: { restock: ({ stock }, item: string) => stock.update(item, (count = 0) => count + 1) },
+ *   queries: { count: ({ stock }, item: string) => stock.get(item) ?? 0 },
+ * });
+ *
+ * const { commands, queries } = testService(shop);
+ * await commands.restock('tea');
+ * console.log(await queries.count('tea')); // 1
+ * ```
  */
 export function testService<Commands, Queries>(
   service: ServiceDefinition<Commands, Queries>,
