@@ -26,7 +26,7 @@ export interface MemberOptions extends ServerOptions {
   readonly autoInit?: boolean;
   /** The odd number of voters that the group aims for. The group stores the initial value; change it later with smalti voters. */
   readonly voters?: number;
-  /** The data directory does not outlive this process. The node leaves the group when it stops, is replaced and removed soon after a crash, and is ready only when it is safe to stop the next node. */
+  /** The data directory does not outlive this process. The node leaves the group when it stops. If it crashes, the group soon replaces and removes it. The node reports ready only when it is safe to stop another node. */
   readonly ephemeral?: boolean;
   /** The group key: a random secret of 16 bytes or more, the same for all members. The content of a key file works too, with several keys and comments. */
   readonly key: string | Uint8Array | undefined;
@@ -50,11 +50,11 @@ export interface MemberOptions extends ServerOptions {
   readonly archive?: string;
   /** Take a checkpoint for the archive at least this often while the state changes, such as 15m. Default: 900000. */
   readonly archiveEveryMs?: number | string;
-  /** How many of the newest generations the archive keeps. Each is a full copy with its increments. If this is set to 1 or 2, the other generations of the last 24 hours are not kept. Default: 2. */
+  /** How many of the newest generations the archive keeps. Each is a full copy with its increments. Without this setting, the archive also keeps the generations of the last 24 hours; setting it to 1 or 2 turns that off. Default: 2. */
   readonly archiveGenerations?: number;
   /** The number of previous days for which the archive also keeps the last checkpoint of the day. Default: 7. */
   readonly archiveDays?: number;
-  /** With 2, the group switches to layout 2 of the archive although another cluster uses the same location. Releases up to 0.6.0 then refuse to restore from that location. Default: auto. */
+  /** With 2, the group switches to layout 2 of the archive even if another cluster uses the same location. Releases up to 0.6.0 then refuse to restore from that location. Default: auto. */
   readonly archiveLayout?: 'auto' | '2';
   /** How long a Lua script may run while this node leads, such as 3s; at most 4s. All writes wait meanwhile. Default: 2000, or a quarter of electionMinMs if that is more. */
   readonly scriptTimeLimitMs?: number | string;
@@ -110,7 +110,7 @@ export interface ServerOptions {
   readonly ticketIssuer?: string;
   /** Accept only tickets for this audience. Set it if several clusters share a ticket key. */
   readonly ticketAudience?: string;
-  /** Accept the ticket issuer's tokens that have no audience if their client_id is this text and their token_use is access, as with Amazon Cognito. */
+  /** Also accept the ticket issuer's tokens that have no audience, as with Amazon Cognito. Such a token must have this text as its client_id, and access as its token_use. */
   readonly ticketClientId?: string;
   /** The token for membership changes and backups over HTTP: 16 or more characters without spaces. Without a token, these requests are refused. */
   readonly adminToken?: string | undefined;
