@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freeAddresses } from '@smalti/config/free-port';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { connectSmalti } from '../src/client.ts';
+import { connectSmalti } from '../../src/client.ts';
 
 const MEMBER = `
 import { openSmalti } from 'smalti';
@@ -33,7 +33,7 @@ it('a client keeps its writes, its lock and its watch when the leader is killed'
       http: '127.0.0.1:0',
     };
     return spawn(process.execPath, ['--input-type=module', '-e', MEMBER, JSON.stringify(options)], {
-      cwd: join(import.meta.dirname, '..'),
+      cwd: join(import.meta.dirname, '../..'),
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
     });
   });
