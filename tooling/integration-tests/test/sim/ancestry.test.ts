@@ -13,6 +13,7 @@ import { TallyMachine } from '../../src/tally-machine.ts';
 
 const { signal } = new AbortController();
 const MINUTE_MS = 60_000;
+const MAX_RESTARTS = 20;
 /** With this timing, a leadership transfer lasts for many heartbeats. */
 const SLOW_ELECTIONS = { heartbeatMs: 100, electionMinMs: 2_000 };
 
@@ -107,7 +108,9 @@ describe.each(MACHINES)('the epochs of a machine %s', (_, machine) => {
   ])('hold only the step of %i ms if the leader restarts, and %s elect it again', async (stepMs, voters) => {
     const cluster = await switchedCluster({ machine, checkpoints: { everyMs: 60 * MINUTE_MS } });
     if (voters === 'one voter') cluster.kill((await cluster.followers())[0].id);
-    for (let isReelected = false; !isReelected; ) {
+    for (let restarts = 0, isReelected = false; !isReelected; restarts++) {
+      expect(restarts, 'the restarted leader never won').toBeLessThan(MAX_RESTARTS);
+      const earlierCount = (await agreedAncestry(cluster)).epochs.length;
       await cluster.sim.runFor(MINUTE_MS);
       const { id } = await cluster.untilLeader();
       cluster.kill(id);
@@ -116,9 +119,11 @@ describe.each(MACHINES)('the epochs of a machine %s', (_, machine) => {
       await stepClocks(cluster, stepMs);
       cluster.heal();
       isReelected = (await cluster.untilLeader()).id === id;
+      const jumps = (await agreedAncestry(cluster)).epochs.slice(earlierCount).map(({ jumpMs }) => jumpMs);
+      expect(jumps.at(-1)).toBeCloseTo(stepMs, -2);
+      // If there is a step, the tick before the term record holds only an upper bound of it.
+      expect(stepMs === 0 ? Math.max(...jumps) : Math.min(...jumps)).toBeCloseTo(stepMs, -2);
     }
-    const { epochs } = await agreedAncestry(cluster);
-    expect(epochs.at(-1)?.jumpMs).toBeCloseTo(stepMs, -2);
   });
 
   it.each([

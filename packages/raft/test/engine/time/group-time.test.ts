@@ -1,4 +1,4 @@
-import { EntryKind, payloadOf, type Term } from '@smalti/core';
+import { EntryKind, type Index, payloadOf, type Term } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import type { Effect } from '../../../src/engine/io.ts';
 import { recordOf } from '../../../src/engine/log/records.ts';
@@ -207,6 +207,36 @@ describe('a jump of group time', () => {
       for (const ms of jumpsBefore(harness)) logged += ms;
     }
     expect(logged).toBeGreaterThanOrEqual(195);
+  });
+});
+
+describe('a voter’s report of the time since its last entry', () => {
+  const STEP_MS = 30_000;
+
+  /** Elects `a` with wall clocks and a report that are both `STEP_MS` ahead, and returns the step in its term record. */
+  function loggedStepMs(hasHeardLeader: boolean): number | undefined {
+    const tune = { clockUse: () => 'epochs' as const, logHasEpochs: () => true };
+    const harness = new EngineHarness({ lastStamp: TRUE_WALL_MS, tune });
+    harness.wallAhead = TRUE_WALL_MS + STEP_MS;
+    if (hasHeardLeader) harness.receive('c', { ...heartbeat(1), time: TRUE_WALL_MS } as Message);
+    harness.tick();
+    harness.receive('b', vote(harness, 'pre-vote-reply', null));
+    const report = {
+      appendedIndex: 1 as Index,
+      appendedTerm: 1 as Term,
+      appendedTime: TRUE_WALL_MS + STEP_MS + Math.floor(harness.now),
+    };
+    const effects = harness.receive('b', { ...vote(harness, 'vote-reply', STEP_MS), ...report } as Message);
+    const records = persists(effects).flatMap(({ entries }) => entries.map((entry) => recordOf(entry)));
+    return records.find((record) => record?.type === 'term')?.jumpMs;
+  }
+
+  it('keeps a restarted candidate from logging its downtime as a step', () => {
+    expect(loggedStepMs(false)).toBe(0);
+  });
+
+  it('hides no step from a candidate that has the time of a leader', () => {
+    expect(loggedStepMs(true)).toBeCloseTo(STEP_MS, -1);
   });
 });
 
