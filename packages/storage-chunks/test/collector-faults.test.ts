@@ -17,6 +17,9 @@ class FaultyStore {
   /** Each lease, with the chunks that it must keep. */
   readonly #leases: { readonly lease: SnapshotLease; readonly names: readonly ChunkName[] }[] = [];
   readonly #damaged = new Set<ChunkName>();
+  #plannedFaults = 0;
+  /** True if a read has failed. It is set by `expectRecovery`. */
+  hasFailedRead = false;
 
   get #committed(): Checkpoint[] {
     return TREES.filter(({ manifest }) => this.store.manifests().some(({ root }) => root === manifest.root));
@@ -51,7 +54,11 @@ class FaultyStore {
   }
 
   failReads(after: number, times: number): void {
-    this.world.node.disk.fail({ kind: 'read', after, times });
+    // The disk shows only whether a fault is used up, so the first failure is a fault of its own.
+    for (const count of times > 1 ? [1, times - 1] : [1]) {
+      this.world.node.disk.fail({ kind: 'read', after, times: count });
+      this.#plannedFaults++;
+    }
   }
 
   /** Flips a bit in the newest copy of a chunk in each pack. */
@@ -68,6 +75,7 @@ class FaultyStore {
   expectRecovery(where: string): void {
     const { world, store } = this;
     world.collect(1_000);
+    this.hasFailedRead = world.node.disk.plannedFaults < this.#plannedFaults;
     world.node.disk.clearFaults();
     expect(this.lost, where).toEqual([]);
     const missing = this.#committed.flatMap((tree) => world.missing(store, tree));
@@ -100,7 +108,8 @@ describe.each(['lease', 'commit'] as const)('a %s of garbage at each step of a r
     ['all reads fail', (faulty) => faulty.failReads(0, FOREVER)],
     ['its root is damaged', (faulty) => faulty.damage(garbage.manifest.root)],
     ['another root is damaged', (faulty) => faulty.damage(kept.manifest.root)],
-  ])('loses no intact chunk if %s', (_, inject) => {
+  ])('loses no intact chunk if %s', (fault, inject) => {
+    let hasFailedRead = false;
     for (let steps = 0, isSwept = false; !isSwept; steps++) {
       const faulty = new FaultyStore();
       const { world, store } = faulty;
@@ -111,11 +120,14 @@ describe.each(['lease', 'commit'] as const)('a %s of garbage at each step of a r
       faulty[revive](garbage);
       inject(faulty);
       faulty.expectRecovery(`after ${steps} steps`);
+      hasFailedRead ||= faulty.hasFailedRead;
     }
+    expect(hasFailedRead).toBe(fault.includes('read'));
   });
 });
 
 it('loses no intact chunk in random histories in which calls, read errors and damage interrupt rounds', () => {
+  const hadFailedRead: boolean[] = [];
   for (const seed of seeds(
     Array.from({ length: 20 }, (_, i) => i + 1),
     1_000,
@@ -146,5 +158,7 @@ it('loses no intact chunk in random histories in which calls, read errors and da
       expect(faulty.lost, `seed ${seed}, step ${step}`).toEqual([]);
     }
     faulty.expectRecovery(`seed ${seed}`);
+    hadFailedRead.push(faulty.hasFailedRead);
   }
+  expect(hadFailedRead.filter(Boolean).length).toBeGreaterThan(0.8 * hadFailedRead.length);
 });
