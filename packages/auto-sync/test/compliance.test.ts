@@ -16,4 +16,4 @@ const factory: StateSyncFactory<ChildMessage> = {
 };
 
 // The underlying strategies already pass all cases on their own.
-registerCases({ describe, it }, 'auto sync', oneIn(12, stateSyncSuite(factory)));
+registerCases({ describe, it }, 'auto sync', oneIn(6, stateSyncSuite(factory)));

@@ -34,4 +34,4 @@ function alterMessages<T extends LogReplayMessage['type']>(
   return (message) => [message.type === type ? change(message as never) : message];
 }
 
-registerCases({ describe, it }, 'log replay', oneIn(8, stateSyncSuite(factory)));
+registerCases({ describe, it }, 'log replay', oneIn(4, stateSyncSuite(factory)));

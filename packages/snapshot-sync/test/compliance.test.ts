@@ -9,4 +9,4 @@ const factory: StateSyncFactory<SnapshotSyncMessage> = {
   heldBytes: 256 * 1024,
 };
 
-registerCases({ describe, it }, 'snapshot sync', oneIn(8, stateSyncSuite(factory)));
+registerCases({ describe, it }, 'snapshot sync', oneIn(4, stateSyncSuite(factory)));

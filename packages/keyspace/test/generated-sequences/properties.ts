@@ -287,21 +287,6 @@ export function checkRun(leading: Op, seed: number): boolean {
   return tookEffect;
 }
 
-/** Predicts the result of {@link checkRun} at a fraction of its cost, because it checks no property. */
-export function mayTakeEffect(leading: Op, seed: number): boolean {
-  const machine = new KvMachine();
-  const sequence = new Sequence(leading, seed, machine);
-  for (let step = 0; step < STEPS_PER_RUN; step++) {
-    const [entry, query] = [sequence.next(), sequence.query()];
-    const before = entry.command?.op === leading ? liveState(machine, entry) : null;
-    const result = apply(machine, entry);
-    if (query.op === leading && machine.query(query).kind !== 'error') return true;
-    if (before !== null && before.differences(liveState(machine, entry)).length > 0) return true;
-    if (entry.command !== null && result !== null) sequence.learn(entry.command, result);
-  }
-  return false;
-}
-
 function show(value: unknown): string {
   return JSON.stringify(value, (_, part) => {
     if (typeof part === 'string' && part.length > 100) return `${part[0]} × ${part.length}`;

@@ -1,5 +1,4 @@
 import { registerCases, type StateMachineFactory, stateMachineSuite } from '@smalti/compliance';
-import { often } from '@smalti/config/thorough';
 import { describe, it } from 'vitest';
 import {
   type KvCommand,
@@ -142,15 +141,12 @@ function step(random: Random): Exclude<KvQuery, { op: 'scan' }> {
   ]);
 }
 
-const cases = stateMachineSuite(
-  {
-    abilities: ['rejects', 'time', 'snapshot', 'versions'],
-    create: () => new KvMachine(),
-    // The output of the real version 1 code is checked separately, against a sample of its bytes.
-    older: { create: () => Object.assign(new KvMachine(), { version: 1 }), command: oldCommand },
-    command,
-    query,
-  },
-  { seeds: often(3, 10) },
-);
+const cases = stateMachineSuite({
+  abilities: ['rejects', 'time', 'snapshot', 'versions'],
+  create: () => new KvMachine(),
+  // The output of the real version 1 code is checked separately, against a sample of its bytes.
+  older: { create: () => Object.assign(new KvMachine(), { version: 1 }), command: oldCommand },
+  command,
+  query,
+});
 registerCases({ describe, it }, 'the key-value machine', cases);

@@ -1,5 +1,4 @@
 import { needs } from '@smalti/config/requirements';
-import { oneIn } from '@smalti/config/thorough';
 import { silentLogger } from '@smalti/core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { RespServer } from '../../src/resp/resp-server.ts';
@@ -81,11 +80,9 @@ async function compare(lines: readonly string[]): Promise<void> {
 describe('replies match those of Redis', needs('redisServer'), () => {
   it.for(LISTS)('for $name', ({ lines }) => compare(lines));
   it.for(UNMIXED_TYPES)('for random commands of the type %s', async (type) => {
-    for (const seed of oneIn(3, [1, 2, 3])) await compare(randomCalls(seed, 1_000, [type]));
+    for (const seed of [1, 2, 3]) await compare(randomCalls(seed, 1_000, [type]));
   });
-  it.for(oneIn(2, [1, 2, 3, 4, 5]))('for random commands: seed %i', (seed) =>
-    compare(randomCalls(seed, 1_000)),
-  );
+  it.for([1, 2, 3, 4, 5])('for random commands: seed %i', (seed) => compare(randomCalls(seed, 1_000)));
 });
 
 describe('replies inside MULTI match those of Redis', needs('redisServer'), () => {
