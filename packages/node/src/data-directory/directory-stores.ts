@@ -1,6 +1,6 @@
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { join, resolve as resolvePath } from 'node:path';
-import { type LogStore, SmaltiError, type SnapshotStore } from '@smalti/core';
+import { type Disk, type LogStore, SmaltiError, type SnapshotStore } from '@smalti/core';
 import { IDENTITY_FILE } from '@smalti/core/steps';
 import { findHolder, LOCK_FILE_PREFIX, openDisk } from '@smalti/platform-node';
 import type {
@@ -84,7 +84,7 @@ export class DirectoryStores {
   readonly #plugins: NodePlugins;
   readonly #access: ReadOnlyAccess | undefined;
   readonly #copy: StoreCopy;
-  readonly #lock: PluginLock;
+  readonly #lock = new PluginLock();
   #watch: FileWatch | null = null;
   #startWatch: StartWatch | undefined;
 
@@ -92,7 +92,6 @@ export class DirectoryStores {
     this.#dataDir = data;
     this.#plugins = plugins;
     this.#access = access;
-    this.#lock = new PluginLock(access !== undefined);
     this.#copy = new StoreCopy(data, access?.wasRead);
   }
 
@@ -124,11 +123,10 @@ export class DirectoryStores {
     if (isCopied && this.#access?.readOnly === true) await this.#lockOriginal(directory);
     const place = await this.#createContext('logStore', directory, platform, isBuiltIn, isCopied);
     const context = { ...place, node, accept, progress, ...(isBuiltIn ? { options: wal } : {}) };
-    const open = () => this.#open<LogStoreContext, LogStore>('logStore', factory, context, recorded);
-    const store = await (needsLock && !isCopied
-      ? this.#lock.openLocked(place.disk, directory, platform.logger, open)
-      : open());
+    if (needsLock && !isCopied) await this.#lock.probe(place.disk, directory);
+    const store = await this.#open<LogStoreContext, LogStore>('logStore', factory, context, recorded);
     await closeOnError(store, async () => {
+      if (needsLock && !isCopied) await this.#lockForPlugin(place.disk, directory, platform);
       if (recorded?.durable && recorded.incarnation !== store.identity.incarnation)
         throw logMismatchError(directory, store, isCopied);
       accept(store.groups);
@@ -264,6 +262,12 @@ export class DirectoryStores {
     return message === error.message
       ? error
       : new SmaltiError(code, message, { cause: error, details, retryable });
+  }
+
+  /** A tool creates no second lock file, and also reads a directory that cannot be locked. */
+  async #lockForPlugin(disk: Disk, directory: string, { logger }: Platform): Promise<void> {
+    if (this.#access === undefined) await this.#lock.takeForNode(disk, directory, logger);
+    else await this.#lock.take(disk);
   }
 
   /** Keeps nodes out of the directory while a plugin reads its copy. A directory on a read-only mount cannot be locked, and needs no lock. */

@@ -1,141 +1,93 @@
-import { hostname } from 'node:os';
-import { resolve as resolvePath } from 'node:path';
-import {
-  type Disk,
-  type DiskError,
-  type DiskLock,
-  type Logger,
-  type LogStore,
-  SmaltiError,
-} from '@smalti/core';
-import { findHolder } from '@smalti/platform-node';
-import { NODE_LOCK } from './layout.ts';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type Disk, type DiskError, type DiskLock, type Logger, SmaltiError } from '@smalti/core';
+import { exists } from './create.ts';
+import { HELD_LOCK_FILE, NODE_LOCK, PRIVATE_LOCK } from './layout.ts';
 
 /** A `full` error with another cause is a passing lack of resources, such as file descriptors. */
 const NO_SPACE_ERROR_CODES: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT']);
 
-/** The directories in which this process is opening a plugin, and whose lock may therefore be free. */
-const openingDirectories = new Set<string>();
-
 /**
- * Keeps the directory of a log store plugin locked. A plugin may take the directory's lock itself, so the lock must be free while the plugin
- * opens. Afterwards, either the plugin or this class must hold it.
+ * Keeps the directory of a log store plugin locked. A plugin may take {@link NODE_LOCK} itself, so that lock must be free while the plugin
+ * opens, and a holder after that may be the plugin or another node. {@link PRIVATE_LOCK} decides between nodes that start at the same time.
  */
 export class PluginLock {
-  readonly #isReadOnly: boolean;
-  #lock: DiskLock | null = null;
+  readonly #locksByName = new Map<string, DiskLock>();
 
-  /** @param isReadOnly is true for a tool, which also reads a directory that cannot be locked. */
-  constructor(isReadOnly: boolean) {
-    this.#isReadOnly = isReadOnly;
-  }
-
-  /** True if this class holds the lock. A log can be opened more than once, because that is retried if the disk was full. */
+  /** True if this class holds {@link NODE_LOCK}. A log can be opened more than once, because that is retried if the disk was full. */
   get isHeld(): boolean {
-    return this.#lock !== null;
+    return this.#locksByName.has(NODE_LOCK);
   }
 
   /**
-   * Opens a plugin, and then takes the lock unless the plugin has taken it.
-   *
-   * @param disk the disk that the plugin gets.
-   * @throws SmaltiError `STORAGE_LOCKED` if the lock has another holder; `STORAGE_FAILED`, `STORAGE_FULL`.
+   * Refuses a directory that is in use, before the plugin opens. Only an attempt to take the lock reveals a holder in another container.
+   * @throws SmaltiError `STORAGE_LOCKED`.
    */
-  async openLocked(
-    disk: Disk,
-    directory: string,
-    logger: Logger,
-    open: () => Promise<LogStore>,
-  ): Promise<LogStore> {
-    const path = resolvePath(directory);
-    if (openingDirectories.has(path)) throw inUseError(directory, 'this same process is opening it');
-    openingDirectories.add(path);
-    let store: LogStore | undefined;
-    try {
-      // Only an attempt to take the lock reveals a holder in another container.
-      this.#throwIfFatal(await this.take(disk), directory);
-      await this.release();
-      const isLockedThroughDisk = trackLock(disk);
-      store = await open();
-      if (!isLockedThroughDisk()) await this.#takeForPlugin(disk, directory, logger);
-      return store;
-    } catch (error) {
-      await new Promise((resolve) => (store === undefined ? resolve(null) : store.close(resolve)));
-      throw error;
-    } finally {
-      openingDirectories.delete(path);
-    }
+  async probe(disk: Disk, directory: string): Promise<void> {
+    // The attempt would create the file, and a plugin may demand an empty directory for its first start.
+    if (!(await exists(join(directory, HELD_LOCK_FILE)))) return;
+    throwIfLocked(await this.take(disk), directory);
+    await this.#release(NODE_LOCK);
   }
 
-  /** Takes the lock by which other commands recognize a running node. Returns the error if it could not be taken. */
-  take(disk: Disk): Promise<DiskError | null> {
-    return new Promise((resolve) => {
-      disk.lock(NODE_LOCK, (error, lock) => {
-        if (error === null) this.#lock = lock;
+  /**
+   * Locks the directory after the plugin has opened, and before the node deletes or records anything.
+   * @throws SmaltiError `STORAGE_LOCKED`, `STORAGE_FAILED`, `STORAGE_FULL`.
+   */
+  async takeForNode(disk: Disk, directory: string, logger: Logger): Promise<void> {
+    // Other failures are reported only for `NODE_LOCK`, which still keeps out every node that starts later.
+    throwIfLocked(await this.take(disk, PRIVATE_LOCK), directory);
+    // This file only names the holder. Release 0.6.0 would mistake it for the plugin's data if a crash left it behind.
+    await rm(join(directory, PRIVATE_LOCK), { force: true }).catch(() => {});
+    const error = await this.take(disk);
+    // If the lock is already held, the plugin has taken it.
+    if (error !== null && error.code !== 'locked') reportLockFailure(error, directory, logger);
+  }
+
+  /** Takes a lock, by default the one by which other commands recognize a running node. Returns the error if it could not be taken. */
+  async take(disk: Disk, name: string = NODE_LOCK): Promise<DiskError | null> {
+    if (this.#locksByName.has(name)) return null;
+    return await new Promise((resolve) => {
+      disk.lock(name, (error, lock) => {
+        if (error === null) this.#locksByName.set(name, lock);
         resolve(error);
       });
     });
   }
 
   async release(): Promise<void> {
-    const lock = this.#lock;
-    this.#lock = null;
-    if (lock !== null) await new Promise((resolve) => lock.release(resolve));
+    // In the other order, the next node could mistake this holder of `NODE_LOCK` for its plugin.
+    await this.#release(NODE_LOCK);
+    await this.#release(PRIVATE_LOCK);
   }
 
-  async #takeForPlugin(disk: Disk, directory: string, logger: Logger): Promise<void> {
-    const error = await this.take(disk);
-    // A plugin may also take the lock through a disk of its own.
-    if (error === null || (error.code === 'locked' && (await isLockedByThisProcess(directory)))) return;
-    this.#throwIfFatal(error, directory);
-    if (this.#isReadOnly) return;
-    // The plugin may keep its log elsewhere, so the node can work although it cannot write the lock's files.
-    logger.warn(
-      `${directory} cannot be locked (${error.message}), so this node runs without the lock: make sure that no other process opens the directory. ` +
-        'Check its permissions and free space, then restart the node',
-      { directory },
-    );
-  }
-
-  #throwIfFatal(error: DiskError | null, directory: string): void {
-    if (error?.code === 'locked') throw inUseError(directory, error.message);
-    if (error === null || this.#isReadOnly) return;
-    const problem = `${directory} cannot be locked (${error.message})`;
-    const facts = { cause: error, details: { directory } };
-    if (error.code === 'io') throw new SmaltiError('STORAGE_FAILED', `${problem}; check the disk`, facts);
-    if (error.code === 'full' && !NO_SPACE_ERROR_CODES.has(Object(error.cause).code))
-      throw new SmaltiError('STORAGE_FULL', `${problem}; check the limits on open files and memory`, {
-        ...facts,
-        retryable: true,
-      });
+  async #release(name: string): Promise<void> {
+    const lock = this.#locksByName.get(name);
+    this.#locksByName.delete(name);
+    if (lock !== undefined) await new Promise((resolve) => lock.release(resolve));
   }
 }
 
-/** Intercepts `disk.lock`, and returns a function that is true while the directory's lock is held through `disk`. */
-function trackLock(disk: Disk): () => boolean {
-  let held: DiskLock | null = null;
-  const lockFile = disk.lock.bind(disk);
-  disk.lock = (path, done) =>
-    lockFile(path, (error, lock) => {
-      if (error !== null || path !== NODE_LOCK) return done(error, lock);
-      held = lock;
-      done(null, {
-        release(released) {
-          if (held === lock) held = null;
-          lock.release(released);
-        },
-      });
+function throwIfLocked(error: DiskError | null, directory: string): void {
+  if (error?.code !== 'locked') return;
+  const message = `${directory} is in use: ${error.message}. Two nodes cannot share a directory`;
+  throw new SmaltiError('STORAGE_LOCKED', message, { details: { directory } });
+}
+
+/** Logs a warning if the node can run without the lock, and otherwise throws. */
+function reportLockFailure(error: DiskError, directory: string, logger: Logger): void {
+  const problem = `${directory} cannot be locked (${error.message})`;
+  const facts = { cause: error, details: { directory } };
+  if (error.code === 'io') throw new SmaltiError('STORAGE_FAILED', `${problem}; check the disk`, facts);
+  if (error.code === 'full' && !NO_SPACE_ERROR_CODES.has(Object(error.cause).code))
+    throw new SmaltiError('STORAGE_FULL', `${problem}; check the limits on open files and memory`, {
+      ...facts,
+      retryable: true,
     });
-  return () => held !== null;
-}
-
-/** Another container can have the same process id and host name, but its lock is not seen. */
-async function isLockedByThisProcess(directory: string): Promise<boolean> {
-  const holder = await findHolder(directory, NODE_LOCK).catch(() => null);
-  return holder?.isSeen === true && holder.name === `process ${process.pid} on ${hostname()}`;
-}
-
-function inUseError(directory: string, why: string): SmaltiError {
-  const message = `${directory} is in use: ${why}. Two nodes cannot share a directory`;
-  return new SmaltiError('STORAGE_LOCKED', message, { details: { directory } });
+  // The plugin may keep its log elsewhere, so the node can work although it cannot write the lock's files.
+  logger.warn(
+    `${problem}, so this node runs without the lock: make sure that no other process opens the directory. ` +
+      'Check its permissions and free space, then restart the node',
+    { directory },
+  );
 }

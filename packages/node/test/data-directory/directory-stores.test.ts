@@ -1,16 +1,28 @@
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import {
+  existsSync,
+  linkSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  unlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { DiskError, type LogStore, silentLogger, toPeerId } from '@smalti/core';
+import { DiskError, type LogStore, SmaltiError, silentLogger, toPeerId } from '@smalti/core';
 import { LOCK_FILE_PREFIX, nodePlatform, openDisk } from '@smalti/platform-node';
 import type { LogStoreContext } from '@smalti/raft';
 import { memoryStore } from '@smalti/storage-memory';
 import { openWal } from '@smalti/storage-wal';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { DirectoryStores } from '../../src/data-directory/directory-stores.ts';
-import { NODE_FILES, NODE_FOLDERS, NODE_LOCK } from '../../src/data-directory/layout.ts';
+import { NODE_FILES, NODE_FOLDERS, NODE_LOCK, PRIVATE_LOCK } from '../../src/data-directory/layout.ts';
+import { lockDirectory } from '../../src/data-directory/lock.ts';
 import { NodePlugins } from '../../src/plugins/node-plugins.ts';
 
 let data: string;
@@ -20,9 +32,10 @@ beforeEach(() => {
   return () => rmSync(data, { recursive: true });
 });
 
-/** Opens the log of `data` with a plugin, and returns a function that closes it. */
-async function openLog(logStore: (context: LogStoreContext) => LogStore | Promise<LogStore>) {
-  const stores = new DirectoryStores(data, new NodePlugins({ logStore }));
+/** Opens a log with a plugin, and returns a function that closes it. */
+async function openLog(logStore: (context: LogStoreContext) => LogStore | Promise<LogStore>, path = data) {
+  const stores = new DirectoryStores(path, new NodePlugins({ logStore }));
+  onTestFinished(() => stores.release());
   const store = await stores.openLog(nodePlatform({ logger: silentLogger }), { node: toPeerId('n1') });
   return async () => {
     await new Promise((resolve) => store.close(resolve));
@@ -31,8 +44,8 @@ async function openLog(logStore: (context: LogStoreContext) => LogStore | Promis
 }
 
 /** Takes only the file lock, because the socket of another container is invisible. */
-function lockAsAnotherContainer(): void {
-  const database = new DatabaseSync(join(data, LOCK_FILE_PREFIX + NODE_LOCK));
+function lockAsAnotherContainer(name: string): void {
+  const database = new DatabaseSync(join(data, LOCK_FILE_PREFIX + name));
   database.exec('PRAGMA journal_mode = MEMORY; BEGIN IMMEDIATE');
   onTestFinished(() => database.close());
 }
@@ -45,20 +58,45 @@ describe('a log store plugin without a lock of its own', () => {
     const readRecord = () => readFileSync(join(data, NODE_FILES.storeRecord), 'utf8');
     const record = readRecord();
     const factory = vi.fn((context: LogStoreContext) => {
-      if (when === 'while') lockAsAnotherContainer();
+      if (when === 'while') for (const name of [PRIVATE_LOCK, NODE_LOCK]) lockAsAnotherContainer(name);
       return memoryStore(context);
     });
-    if (when === 'before') lockAsAnotherContainer();
+    // A node of release 0.6.0 holds only this lock.
+    if (when === 'before') lockAsAnotherContainer(NODE_LOCK);
     await expect(openLog(factory)).rejects.toMatchObject({ code: 'STORAGE_LOCKED' });
     expect([existsSync(checkpoints), readRecord()]).toEqual([true, record]);
     expect(factory).toHaveBeenCalledTimes(when === 'before' ? 0 : 1);
   });
 
-  it('refuses a second node of this process that starts while it opens', async () => {
-    const close = await openLog(async (context) => {
-      await expect(openLog(memoryStore)).rejects.toMatchObject({ code: 'STORAGE_LOCKED' });
+  it.each(['the same path', 'a link'])(
+    'is refused if a node starts through %s while it opens',
+    async (way) => {
+      const link = `${data}-link`;
+      symlinkSync(data, link, 'junction');
+      onTestFinished(() => unlinkSync(link));
+      let closeOther: (() => Promise<void>) | undefined;
+      const opening = openLog(async (context) => {
+        closeOther = await openLog(memoryStore, way === 'a link' ? link : data);
+        return memoryStore(context);
+      });
+      await expect(opening).rejects.toMatchObject({ code: 'STORAGE_LOCKED' });
+      expect(closeOther).toBeDefined();
+      await closeOther?.();
+    },
+  );
+
+  it('finds an empty directory at its first start', async () => {
+    const close = await openLog((context) => {
+      expect(readdirSync(data)).toEqual([]);
       return memoryStore(context);
     });
+    await close();
+  });
+
+  it('runs with only files that release 0.6.0 recognizes after a crash', async () => {
+    const close = await openLog(memoryStore);
+    const names = readdirSync(data).filter((name) => !name.startsWith('.smalti-lock'));
+    expect(names.sort()).toEqual([NODE_LOCK, NODE_FILES.storeRecord]);
     await close();
   });
 
@@ -76,18 +114,44 @@ describe('a log store plugin without a lock of its own', () => {
 });
 
 describe('a log store plugin that takes the lock', () => {
-  it('opens although a full disk has no space for the name of the holder', async () => {
+  it.each(['the given disk', 'its own disk'])(
+    'opens on %s without space for the holder file',
+    async (disk) => {
+      const plugin = async (context: LogStoreContext) => {
+        const store = await openWal(
+          disk === 'its own disk' ? { ...context, disk: await openDisk(data) } : context,
+        );
+        rmSync(join(data, NODE_LOCK));
+        return store;
+      };
+      await (await openLog(plugin))();
+      await (await openLog(plugin))();
+    },
+  );
+
+  it('may call it LOCK on a disk that ignores case', async () => {
     const close = await openLog(async (context) => {
-      const store = await openWal(context);
-      rmSync(join(data, NODE_LOCK));
-      return store;
+      const [lower, upper] = [join(data, '.smalti-lock'), join(data, '.smalti-LOCK')];
+      writeFileSync(lower, '');
+      if (!existsSync(upper)) linkSync(lower, upper);
+      onTestFinished(await lockDirectory(data, 'LOCK', 'a node'));
+      return memoryStore(context);
     });
     await close();
   });
 
-  it('may use a disk of its own', async () => {
-    const close = await openLog(async (context) => openWal({ ...context, disk: await openDisk(data) }));
-    await close();
+  it('opens again after a full disk has failed the first attempt', async () => {
+    const stores = new DirectoryStores(data, new NodePlugins({ logStore: (context) => openWal(context) }));
+    const open = (accept: () => void) =>
+      stores.openLog(nodePlatform({ logger: silentLogger }), { node: toPeerId('n1'), accept });
+    const failOnceLocked = () => {
+      if (existsSync(join(data, LOCK_FILE_PREFIX + PRIVATE_LOCK)))
+        throw new SmaltiError('STORAGE_FULL', 'full');
+    };
+    await expect(open(failOnceLocked)).rejects.toMatchObject({ code: 'STORAGE_FULL' });
+    const store = await open(() => {});
+    await new Promise((resolve) => store.close(resolve));
+    await stores.release();
   });
 });
 
