@@ -71,7 +71,7 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
     answer:
       '200 if the node leads or follows a leader, has applied the entries that were committed when it began to do so, and is not ' +
       'stalled; otherwise 503 with the reason. A non-ephemeral node of a new group also returns 200, with `"status":"waiting"`, ' +
-      'while it waits for peers that have never responded.',
+      'while it waits for peers that do not respond at all.',
   },
   {
     method: 'GET',

@@ -38,7 +38,7 @@ export interface CheckpointView {
   /**
    * Returns a span for `Snapshot.spans`, which declares that the snapshot has these items unchanged. A checkpoint reuses their
    * chunks without reading them. Within one snapshot, all such spans must be in ascending order, and must come from the same view.
-   * That view must not be released.
+   * That view must not have been released yet.
    */
   span(from: number, to: number): SnapshotSpan;
   /**
