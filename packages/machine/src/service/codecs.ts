@@ -92,18 +92,23 @@ export function describeNonCall(kind: CallKind): string {
   return `a ${kind} of a service must be created by calling ${kind}() on the service's definition`;
 }
 
-export function encodeWrites(
+export function encodeWrites(name: string, outcome: number, result: Uint8Array, writes: Writes): Uint8Array {
+  return writeBytes((writer) => appendWrites(writer, name, outcome, result, writes));
+}
+
+/** Appends the bytes of {@link encodeWrites} to a writer. */
+export function appendWrites(
+  writer: ByteWriter,
   name: string,
   outcome: number,
   result: Uint8Array,
   { ranges, keys }: Writes,
-): Uint8Array {
-  return writeBytes((writer) => {
-    writer.u8(0).u8(0).u8(Form.writes).text(name).u8(outcome).bytes(result).varint(ranges.length);
-    for (const [from, to] of ranges) writeBinary(writeBinary(writer, from), to);
-    writer.varint(keys.length);
-    for (const [key, value = ''] of keys) writeBinary(writeBinary(writer, key), value);
-  });
+): ByteWriter {
+  writer.u8(0).u8(0).u8(Form.writes).text(name).u8(outcome).bytes(result).varint(ranges.length);
+  for (const [from, to] of ranges) writeBinary(writeBinary(writer, from), to);
+  writer.varint(keys.length);
+  for (const [key, value = ''] of keys) writeBinary(writeBinary(writer, key), value);
+  return writer;
 }
 
 export function encodeRejection(name: string, reason: string, message: string): Uint8Array {

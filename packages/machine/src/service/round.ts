@@ -1,4 +1,4 @@
-import type { ApplyContext } from '@smalti/core';
+import { type ApplyContext, ByteWriter } from '@smalti/core';
 import type { SessionKey } from '@smalti/core/client-session';
 import {
   type CommandTurns,
@@ -11,6 +11,7 @@ import { createState, MapWriter } from '../machine-map.ts';
 import { validateValue } from '../value-codec.ts';
 import { checkedInput, encodeResult, findHandler, findOperation, pendingSchema } from './calls.ts';
 import {
+  appendWrites,
   asCall,
   decodeCommand,
   encodeRejection,
@@ -52,6 +53,8 @@ const SHED: Failure = {
 const NO_CALL = serviceCall('', NO_INPUT, 0, '');
 /** A write takes memory in the state and in the log. */
 const COPIES_IN_MEMORY = 2;
+/** The commands of a round share buffers of this size, because allocating a buffer costs more than filling it. */
+const COMMAND_BUFFER_BYTES = 4 * 1024;
 
 /** The time limit treats all firings as one caller's, so that many endless tasks cannot hold up other calls. No handler sees this text. */
 const FIRING_CALLER = '@scheduler';
@@ -73,6 +76,7 @@ export class Round implements Batch<Uint8Array> {
   readonly #host: ServiceHost;
   readonly #calls: readonly RoundCall[];
   readonly #freeBytes: { readonly limited: number; readonly unlimited: number };
+  readonly #writer = new ByteWriter(COMMAND_BUFFER_BYTES);
   #usedMemoryBytes = 0;
   #remainingLogBytes: number;
   #lastScope: WriteSet | null = null;
@@ -150,7 +154,7 @@ export class Round implements Batch<Uint8Array> {
 
   #encodeRun(call: ServiceCall, scope: WriteSet, result: Uint8Array): Uint8Array {
     const { writes } = scope;
-    const command = encodeWrites(call.name, 0, result, writes);
+    const command = appendWrites(this.#writer.reset(), call.name, 0, result, writes).cut();
     scope.checkSize(command.length);
     this.#admit(call, scope, writes);
     return command;
