@@ -39,8 +39,8 @@ it.each([
   { mbit: 10, isHostBusy: false, plainMb: 0.25 },
   { mbit: 100, isHostBusy: false, plainMb: 0.875 },
   { mbit: 1000, isHostBusy: false, plainMb: 90 },
-  { mbit: 10, isHostBusy: true, plainMb: 0.5 },
-  { mbit: 100, isHostBusy: true, plainMb: 6.875 },
+  { mbit: 10, isHostBusy: true, plainMb: 0.375 },
+  { mbit: 100, isHostBusy: true, plainMb: 4.875 },
   { mbit: 1000, isHostBusy: true, plainMb: 90 },
 ])(
   'takes $plainMb of 90 MB plain at $mbit Mbit/s (busy host: $isHostBusy)',

@@ -5,7 +5,7 @@ const MAX_FIRST_MESSAGE_BYTES = 160 * 1024;
 /** The event loop may be idle for as long as the bytes take at 640 Mbit/s, plus a tolerance. */
 const IDLE_ALLOWANCE = { bytesPerMs: 80_000, toleranceMs: 30 };
 /** A busy application leaves no idle time, so the bytes must also arrive at 160 Mbit/s. This tolerance covers a cold start. */
-const ELAPSED_ALLOWANCE = { bytesPerMs: 20_000, toleranceMs: 200 };
+const ELAPSED_ALLOWANCE = { bytesPerMs: 20_000, toleranceMs: 140 };
 /** Unused allowance is saved up to this limit, so that one pause of a provider does not count as a slow link. */
 const MAX_CREDIT_MS = 500;
 /** Compression ends when both allowances have this much credit. A rate limiter's burst earns less. */
