@@ -14,6 +14,7 @@ import {
   shopBatches,
   shopBytes,
 } from '../load/shop-data.ts';
+import { untilQuiet } from '../processor-time.ts';
 import { PROVIDERS_CPU, timeCatchUp } from '../rows/catch-up.ts';
 import type { Measured } from '../rows/row.ts';
 import { makeScratch } from '../scratch.ts';
@@ -114,6 +115,8 @@ async function timeReturn(shop: Shop, { mbitPerSecond, absence }: LinkTask): Pro
   hasUncompactedUpdates = !absence?.compactsLogs;
   if (absence?.compactsLogs) await shop.compactLogs();
   await members.untilIdle();
+  // The members share the cores, so the work that the updates have left behind would slow the returning one.
+  await untilQuiet(members.pids);
   const measured = await withRate(mbitPerSecond, () =>
     timeCatchUp(members, () => members.restart(), itemCount),
   );
