@@ -1,6 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Disk, type DiskError, type DiskLock, type Logger, SmaltiError } from '@smalti/core';
+import { LOCK_FILE_PREFIX } from '@smalti/platform-node';
 import { exists } from './create.ts';
 import { HELD_LOCK_FILE, NODE_LOCK, PRIVATE_LOCK } from './layout.ts';
 
@@ -26,6 +27,9 @@ export class PluginLock {
   async probe(disk: Disk, directory: string): Promise<void> {
     // The attempt would create the file, and a plugin may demand an empty directory for its first start.
     if (!(await exists(join(directory, HELD_LOCK_FILE)))) return;
+    // Otherwise a node that starts at the same time could mistake this attempt for its plugin's lock.
+    if (await exists(join(directory, LOCK_FILE_PREFIX + PRIVATE_LOCK)))
+      await this.#takePrivate(disk, directory);
     throwIfLocked(await this.take(disk), directory);
     await this.#release(NODE_LOCK);
   }
@@ -35,10 +39,7 @@ export class PluginLock {
    * @throws SmaltiError `STORAGE_LOCKED`, `STORAGE_FAILED`, `STORAGE_FULL`.
    */
   async takeForNode(disk: Disk, directory: string, logger: Logger): Promise<void> {
-    // Other failures are reported only for `NODE_LOCK`, which still keeps out every node that starts later.
-    throwIfLocked(await this.take(disk, PRIVATE_LOCK), directory);
-    // This file only names the holder. Release 0.6.0 would mistake it for the plugin's data if a crash left it behind.
-    await rm(join(directory, PRIVATE_LOCK), { force: true }).catch(() => {});
+    await this.#takePrivate(disk, directory);
     const error = await this.take(disk);
     // If the lock is already held, the plugin has taken it.
     if (error !== null && error.code !== 'locked') reportLockFailure(error, directory, logger);
@@ -59,6 +60,13 @@ export class PluginLock {
     // In the other order, the next node could mistake this holder of `NODE_LOCK` for its plugin.
     await this.#release(NODE_LOCK);
     await this.#release(PRIVATE_LOCK);
+  }
+
+  async #takePrivate(disk: Disk, directory: string): Promise<void> {
+    // Other failures are reported only for `NODE_LOCK`, which still keeps out every node that starts later.
+    throwIfLocked(await this.take(disk, PRIVATE_LOCK), directory);
+    // This file only names the holder. Release 0.6.0 would mistake it for the plugin's data if a crash left it behind.
+    await rm(join(directory, PRIVATE_LOCK), { force: true }).catch(() => {});
   }
 
   async #release(name: string): Promise<void> {

@@ -53,6 +53,8 @@ function lockAsAnotherContainer(name: string): void {
 describe('a log store plugin without a lock of its own', () => {
   it.each(['before', 'while'])('changes nothing if another container locks %s it opens', async (when) => {
     await (await openLog(memoryStore))();
+    // Release 0.6.0 leaves no such file.
+    rmSync(join(data, LOCK_FILE_PREFIX + PRIVATE_LOCK));
     const checkpoints = join(data, NODE_FOLDERS.checkpoints);
     mkdirSync(checkpoints);
     const readRecord = () => readFileSync(join(data, NODE_FILES.storeRecord), 'utf8');
@@ -84,6 +86,17 @@ describe('a log store plugin without a lock of its own', () => {
       await closeOther?.();
     },
   );
+
+  it('refuses a node that starts while it opens again', async () => {
+    await (await openLog(memoryStore))();
+    const otherFactory = vi.fn(memoryStore);
+    const close = await openLog(async (context) => {
+      await expect(openLog(otherFactory)).rejects.toMatchObject({ code: 'STORAGE_LOCKED' });
+      return memoryStore(context);
+    });
+    expect(otherFactory).not.toHaveBeenCalled();
+    await close();
+  });
 
   it('finds an empty directory at its first start', async () => {
     const close = await openLog((context) => {

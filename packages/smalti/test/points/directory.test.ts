@@ -186,8 +186,8 @@ it('a start or a close that fails at any point reports the cause, and releases e
   for (const point of [...start, ...close]) {
     const run = new Run({ [point]: fail });
     const error = await run.openAndClose();
-    // The record of the last start only shortens the next one.
-    if (point.endsWith('last-open')) expect(error, point).toBeNull();
+    // The record of the last start only shortens the next one, and the second lock only decides between simultaneous starts.
+    if (/(last-open|lock-smalti-node)$/.test(point)) expect(error, point).toBeNull();
     else
       expect(error, point).toMatchObject({
         code: expect.stringMatching(/^(STORAGE|MACHINE)_/),
