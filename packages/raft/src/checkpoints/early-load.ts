@@ -1,7 +1,7 @@
 import type { Anchor, ChunkName, SnapshotStore } from '@smalti/core';
 import { run, type Steps } from '@smalti/core/steps';
 import { CheckpointReader } from './checkpoint-reader.ts';
-import { IncomingChunks } from './incoming-chunks.ts';
+import { INCOMING_SLICE_MS, IncomingChunks } from './incoming-chunks.ts';
 import { type LoadDeps, type LoadedCheckpoint, loadSteps } from './load.ts';
 
 /** The dependencies of {@link EarlyLoad}. */
@@ -30,7 +30,12 @@ export class EarlyLoad {
       this.#onRead();
       this.#chunks.get(name, done);
     };
-    const reader = new CheckpointReader({ ...deps, store: { get } }, anchor, () => this.#isOver);
+    const reader = new CheckpointReader(
+      { ...deps, store: { get } },
+      anchor,
+      () => this.#isOver,
+      INCOMING_SLICE_MS,
+    );
     run(loadSteps(reader, anchor, deps.machine), (_, loaded) => {
       this.#loadedCheckpoint = loaded ?? null;
       if (this.#isOver) this.#release();
