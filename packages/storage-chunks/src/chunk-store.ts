@@ -18,6 +18,7 @@ import { CollectionSchedule } from './collection-schedule.ts';
 import { Collector } from './collector.ts';
 import { closedError, diskFailedError, incompleteCheckpoint } from './errors.ts';
 import type { Environment } from './files/environment.ts';
+import { dropSpareWriter } from './files/kept-writer.ts';
 import type { PackFiles } from './files/pack-files.ts';
 import { putFile, removeFile } from './files/small-files.ts';
 import { encodeManifest, manifestPath, UNFINISHED_MANIFEST } from './format/manifest-file.ts';
@@ -195,6 +196,7 @@ export class ChunkStore implements SnapshotStore {
   *#commit(manifest: Manifest): Steps<void> {
     const { env, index } = this.#deps;
     const { disk, hasher } = env;
+    dropSpareWriter();
     yield* this.#syncManifest();
     // This also marks the checkpoint's chunks as live for a garbage collection round that has begun to sweep.
     const incomplete = yield* markTree(this.#deps, manifest.root, { generation: index.wholeSince });

@@ -23,3 +23,8 @@ export function takeWriter(): ByteWriter {
 export function returnWriter(writer: ByteWriter): void {
   if (writer.length <= MAX_SPARE_BYTES) spareWriter = writer;
 }
+
+/** Gives up the spare writer after a series of batches, so that an idle process does not keep its buffer. */
+export function dropSpareWriter(): void {
+  spareWriter = null;
+}
