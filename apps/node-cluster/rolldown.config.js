@@ -14,6 +14,8 @@ const options = defineConfig({
     format: 'esm',
     // Node.js would read, scan and keep the comments at each start.
     comments: { legal: true, annotation: false, jsdoc: false },
+    // A single character beyond Latin-1 would double the memory of a file's source.
+    charset: 'ascii',
     chunkFileNames: 'chunk-[name].js',
   },
   // The package declares that it has no side effects, which would remove the command from the bundle.
