@@ -36,8 +36,8 @@ export class SmaltiSessionStore extends expressSession.Store {
   }
 
   /**
-   * Stores a session. A session that a request has loaded or saved is written only if it still exists, so a slow request cannot undo a
-   * logout.
+   * Stores a session. A session that a request has loaded or saved is written only if it still exists in the store, so a slow request
+   * cannot undo a logout.
    */
   override set(id: string, session: SessionData, callback?: Callback): void {
     settleWrite(this.#set(id, session), callback);

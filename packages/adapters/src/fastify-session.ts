@@ -53,9 +53,9 @@ export class SmaltiSessionStore<Session extends FastifySession = FastifySession>
   }
 
   /**
-   * Replaces a session atomically, or fails with the code `ENOENT` if it was destroyed or regenerated. Fastify has no `touch`, and saves a
-   * rolling session with every response. If the request has not modified the session, only the cookie is written, so newer session data is
-   * not overwritten. If a concurrent request has set a later expiry, that expiry is kept.
+   * Replaces a session atomically, or fails with the code `ENOENT` if it was destroyed or regenerated. The Fastify plugin has no `touch`,
+   * and saves a rolling session with every response. If the request has not modified the session, only the cookie is written, so newer
+   * session data is not overwritten. If a concurrent request has set a later expiry, that expiry is kept.
    */
   compareAndSet(id: string, expectedGeneration: string, session: Session, callback?: Callback): void {
     settleWrite(this.#replace(id, expectedGeneration, session), callback);

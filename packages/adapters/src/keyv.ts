@@ -203,7 +203,10 @@ export class SmaltiKeyv5Store extends KeyvStore {
   readonly opts = { dialect: 'redis' };
   protected override readonly hasPrefixedKeys = true;
 
-  /** Emits a failure before it is thrown, because Keyv 5 would treat it as a miss without any report. */
+  /**
+   * Returns the stored value. If the read fails, it emits an `error` event and then throws, because Keyv 5 would silently treat the
+   * exception as a cache miss.
+   */
   override async get<Value = string>(key: string): Promise<Value | undefined> {
     try {
       return await super.get(key);

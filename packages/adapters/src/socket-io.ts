@@ -29,17 +29,17 @@ export interface SocketIoAdapterOptions {
    */
   readonly heartbeatInterval?: number;
   /**
-   * A server that has been silent for this many milliseconds is no longer waited for. Default 10,000. After a crash, the other servers'
-   * `fetchSockets` and acknowledgements can time out until then.
+   * Requests stop waiting for the response of a server that has sent nothing for this many milliseconds. Default 10,000. After a crash, the
+   * other servers' `fetchSockets` and acknowledgements can time out until then.
    */
   readonly heartbeatTimeout?: number;
   /**
    * How many Socket.IO namespaces get topics of their own, at the cost of two subscriptions each. Any further namespaces share one pair of
    * topics, and receive no messages from servers of release 0.3.0. Default 256 on a client, and no limit on a member.
    *
-   * The messages of those other namespaces are published twice, and reach every server that has such a namespace. The shared topics need a
-   * ticket for all namespaces, such as `socket.io#/*`. If a client's ticket grants only some namespaces, raise this option so that none has
-   * to share. A value of 512 can use all of the client's 1,024 subscriptions.
+   * The messages of the namespaces that share topics are published twice, and reach every server that has any such namespace. The shared
+   * topics need a ticket for all namespaces, such as `socket.io#/*`. If a client's ticket grants only some namespaces, raise this option so
+   * that none has to share. A value of 512 can use all of the client's 1,024 subscriptions.
    */
   readonly maxOwnTopics?: number;
   /** Receives an error when a message may have been lost. By default it becomes a process warning, at most every ten seconds. */
@@ -95,9 +95,9 @@ interface AdapterContext {
  *   fallen about 8 MiB behind.
  * - `fetchSockets` and `serverSideEmitWithAck` first wait up to five seconds for a new or reconnected server to find the others, so later
  *   messages can overtake them.
- * - A server keeps delivering to its own sockets while Smalti is unreachable. If its client is reconnecting or has failed, requests and
- *   acknowledgements fail unless they are `local`. If the server is a member that has been cut off for `heartbeatTimeout`, its requests
- *   include only the servers that it can still reach.
+ * - A server keeps delivering to its own sockets while Smalti is unreachable. If the server's Smalti client is reconnecting or has failed,
+ *   requests and acknowledgements fail unless they are `local`. If the server is a member that has been cut off for `heartbeatTimeout`, its
+ *   requests include only the servers that it can still reach.
  *
  * @throws TypeError for an invalid argument.
  */

@@ -3,9 +3,9 @@ import type { CallOptions } from './smalti.ts';
 /** The option that all stores share. */
 export interface TimeoutOption {
   /**
-   * How long a call may wait for Smalti, in milliseconds. Once this process has been cut off for that long, calls fail at once. By default
-   * a call fails after ten seconds without progress. Calls work again when the process has a leader. A write that has timed out may still
-   * be applied.
+   * How long a call may wait for Smalti, in milliseconds. Once this process has been without a leader for that long, calls fail at once. By
+   * default a call fails after ten seconds without progress. Calls work again when the process has a leader. A write that has timed out may
+   * still be applied.
    */
   readonly timeoutMs?: number;
 }

@@ -15,7 +15,7 @@ export interface ConnectOptions extends CallOptions {
   readonly password?: string | undefined;
   /**
    * A ticket, or a function that fetches one. The client calls the function again before the ticket expires, and installs the new ticket
-   * without reconnecting. While connecting, the client waits up to 8 seconds for the function's result, and then calls the function again.
+   * without reconnecting. While connecting, the client calls the function again if it has returned no ticket within 8 seconds.
    *
    * If the function throws, the client keeps trying. A connection or call that gets no ticket in time fails with `OFFLINE`, whose `cause`
    * is the function's error.
@@ -118,8 +118,8 @@ export async function connectSmalti(
  * Connects to a cluster that runs a service from `defineService`, as `connectService<typeof shop>(addresses)`. Import `shop` with
  * `import type`, so that a browser's bundle contains none of its handlers. The addresses and options are those of {@link connectSmalti}.
  *
- * Any service accepts this client, which cannot compare its type with the nodes' code. A call that the service lacks fails with `REJECTED`,
- * whose `cause.reason` is `unknown-command` or `unknown-query`.
+ * The connection succeeds whichever service the nodes run, because the type argument does not exist at run time. A call that the service
+ * lacks fails with `REJECTED`, whose `cause.reason` is `unknown-command` or `unknown-query`.
  *
  * @throws SmaltiError `VERSION_MISMATCH` if the nodes run no service, and otherwise as {@link connectSmalti} does.
  * @example

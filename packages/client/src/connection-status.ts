@@ -7,8 +7,8 @@ import type { ClientPlatform } from './platform.ts';
  * The state of a client's connection. The object is replaced at each change, and never modified. So React can read it with
  * `useSyncExternalStore(smalti.onConnectionChange, () => smalti.connection)`.
  *
- * A client notices a silent node within 2 s while it has calls in flight, within 5 s while it has a subscription or a listener, and
- * otherwise within 25 s. After 10 s in `no-leader` or `reconnecting` it logs a warning, and repeats it every minute.
+ * A client notices that its node has stopped responding within 2 s while it has calls in flight, within 5 s while it has a subscription or
+ * a listener, and otherwise within 25 s. After 10 s in `no-leader` or `reconnecting` it logs a warning, and repeats it every minute.
  */
 export interface ConnectionStatus {
   /**

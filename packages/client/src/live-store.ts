@@ -21,11 +21,14 @@ export type LiveSnapshot<Result> =
   | { readonly data: undefined; readonly error: SmaltiError; readonly isLoading: false };
 
 /**
- * Holds the newest result or error of a live query for a page. Its functions need no `this`, and fit React's `useSyncExternalStore`.
- * The reference says [when an error goes away](docs/reference/services.md#live-stores).
+ * Holds the newest result or error of a live query, for use in a web page. Its functions need no `this`, and fit React's
+ * `useSyncExternalStore`. The reference says [when an error goes away](docs/reference/services.md#live-stores).
  */
 export interface LiveStore<Result> {
-  /** Calls `listener` after the snapshot has changed, and returns a function that removes it. The query runs only while a store has listeners. */
+  /**
+   * Calls `listener` after the snapshot has changed, and returns a function that removes the listener. The query runs only while a store
+   * has listeners.
+   */
   subscribe(listener: () => void): () => void;
   /** Returns the same object until the result or the error changes. All readers share its `data`, so do not modify it. */
   getSnapshot(): LiveSnapshot<Result>;

@@ -22,9 +22,9 @@ const callCodec = {
 };
 
 /**
- * A client of a service from `defineService` knows only the service's type. The nodes check the name and the input of each call. You
- * therefore cannot enumerate the functions of `commands` and `queries`. These objects have no function for a handler named `then` or
- * `toJSON`.
+ * A client of a service from `defineService` knows only the service's type. You therefore cannot enumerate the functions of `commands` and
+ * `queries`, and it is the nodes that check the name and the input of each call. These objects have no function for a handler named `then`
+ * or `toJSON`.
  */
 export class ServiceClient<Commands, Queries> extends MachineClient<MachineQuery, MachineQuery, unknown> {
   /** Each function sends its command like {@link execute}. Internal commands are left out, because the nodes deny them. */
@@ -47,8 +47,9 @@ export class ServiceClient<Commands, Queries> extends MachineClient<MachineQuery
    */
   readonly live: LiveQueriesOf<Queries, Pick<CallOptions, 'signal'>>;
   /**
-   * `stores.NAME(input)` returns the {@link LiveStore} of a query, for a page. An error does not end a store: the next result replaces the
-   * error. Equal inputs share one store and one subscription. The call sends nothing, so a component may make it in every render.
+   * `stores.NAME(input)` returns the {@link LiveStore} of a query, for use in a web page. An error does not end a store: the next result
+   * replaces the error. Equal inputs share one store and one subscription. The call sends nothing, so a component may make it in every
+   * render.
    */
   readonly stores: {
     readonly [Name in keyof Queries]: CallFunction<

@@ -44,7 +44,7 @@ export class SmaltiClient extends Collections implements AsyncDisposable {
     return this.#connection.status.current;
   }
 
-  /** Calls `listener` after each change of {@link connection}, and returns a function that removes the listener. It needs no `this`. */
+  /** Calls `listener` after each change of {@link connection}, and returns a function that removes the listener. This method works unbound. */
   readonly onConnectionChange = (listener: (status: ConnectionStatus) => void): (() => void) =>
     addConnectionListener(this.#connection, listener);
 
@@ -130,7 +130,7 @@ export class MachineClient<Command, Query, Result> implements AsyncDisposable {
     return this.#connection.status.current;
   }
 
-  /** Calls `listener` after each change of {@link connection}, and returns a function that removes the listener. It needs no `this`. */
+  /** Calls `listener` after each change of {@link connection}, and returns a function that removes the listener. This method works unbound. */
   readonly onConnectionChange = (listener: (status: ConnectionStatus) => void): (() => void) =>
     addConnectionListener(this.#connection, listener);
 

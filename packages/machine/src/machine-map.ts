@@ -36,7 +36,7 @@ export interface ScanRange {
   readonly to?: string | undefined;
   /** Iterates in descending order, so `from` is the upper bound. */
   readonly reverse?: boolean | undefined;
-  /** Stops after this many entries: an integer from 0. */
+  /** Stops after this many entries: an integer of at least 0. */
   readonly limit?: number | undefined;
 }
 
@@ -44,14 +44,14 @@ export interface ScanRange {
  * A sorted map in the state of a machine, as a query sees it. The map and its iterators are valid only until the handler returns.
  *
  * Keys are sorted by their UTF-8 bytes. Values, inputs and results are *plain data*: plain objects, arrays, strings, numbers, bigints,
- * booleans, `null`, `undefined`, `Date` and `Uint8Array`. Values can be nested 64 levels deep, and inputs 32.
+ * booleans, `null`, `undefined`, `Date` and `Uint8Array`. Values can be nested up to 64 levels deep, and inputs up to 32.
  */
 export interface ReadonlyMachineMap<V> extends Iterable<[key: string, value: Immutable<V>]> {
   /** The number of keys in the map. */
   readonly size: number;
   /** Returns true if the key exists. */
   has(key: string): boolean;
-  /** Returns a new copy of the value, or undefined if the key does not exist. The objects in the copy have sorted keys. */
+  /** Returns a new copy of the value, or undefined if the key does not exist. The properties of each object in the copy are sorted by name. */
   get(key: string): Immutable<V> | undefined;
   /** Iterates lazily over the keys, in the order of their UTF-8 bytes. */
   keys(range?: KeyRange): IterableIterator<string>;
@@ -77,7 +77,7 @@ export interface MachineMap<V> extends ReadonlyMachineMap<V> {
   update(key: string, change: (value: Immutable<V> | undefined) => Immutable<V>): Immutable<V>;
   /** Deletes the key, and returns true if it existed. */
   delete(key: string): boolean;
-  /** Deletes all keys. That takes linear time, except for the keys that a paged node has only on disk. */
+  /** Deletes all keys. That takes linear time, not counting the keys that a node with `paging` has only on disk. */
   clear(): void;
 }
 

@@ -24,7 +24,10 @@ export type ReadableState<State> = {
 
 /** The context of a command. It is the same on every replica, and on every replay. */
 export interface CommandContext {
-  /** The group time in milliseconds since 1970. Several commands can share it. Use it instead of `Date.now()`. */
+  /**
+   * The [group time](docs/reference/words.md#group-time) in milliseconds since 1970. Several commands can have the same time. Use it
+   * instead of `Date.now()`.
+   */
   readonly time: number;
   /** The log position of the command. Its `index` is unique, so it can serve as an id. */
   readonly at: Cursor;
@@ -67,12 +70,13 @@ export type CommandDeclaration<State> =
   | {
       /**
        * The handler, or one handler for each machine version that changed the command. The newest handler at or below the active version
-       * runs, so all of them take the same input. The command does not exist before the lowest version.
+       * runs, so all of the handlers must accept the same input. The command does not exist before the lowest version.
        */
       readonly run: CommandHandler<State> | { readonly [version: number]: CommandHandler<State> };
       /**
        * Validates the input before it is logged: in the caller, and in the node that receives a client's call. The handler receives the
-       * schema's output, transformed once. The schema may run several times for one call, so it must have no side effects.
+       * schema's output, in which the schema's transforms have been applied only once. The schema may run several times for one call, so it
+       * must have no side effects.
        *
        * A replay never runs the schema, so you may change it at any time.
        */
@@ -102,7 +106,8 @@ export interface MachineDeclaration<State, Commands, Queries> {
    * The call is rejected if that takes more than ten seconds on a member, or two seconds on a client.
    *
    * Do not add a command as a plain function, which counts as version 1. During the deploy, a leader with the old code would refuse the
-   * call with `ENCODING`. A leader with the new code would log it, and the members with the old code would stop applying entries.
+   * call with `ENCODING`. A leader with the new code would append the call to the log, and the members with the old code would stop
+   * applying entries.
    */
   readonly version?: number;
   /**

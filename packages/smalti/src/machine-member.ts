@@ -34,7 +34,8 @@ export class MachineMember<Command, Query, Result> implements AsyncDisposable {
   }
 
   /**
-   * Applies a command exactly once, and resolves with its result. Calls take effect in call order, and a burst waits for capacity.
+   * Applies a command exactly once, and resolves with its result. Calls take effect in call order, and calls beyond the process's limit on
+   * pending calls wait instead of failing.
    * @throws SmaltiError `REJECTED` if the state machine rejects the command. For any error, `outcome` says whether the command was applied.
    */
   async execute(command: Command, options: CallOptions = {}): Promise<Result> {
@@ -58,8 +59,9 @@ export class MachineMember<Command, Query, Result> implements AsyncDisposable {
   }
 
   /**
-   * Leaves the group for good, and closes. A voter first hands its vote to a caught-up learner. If there is no such learner, the voter
-   * waits for one. It does not wait if the group already has more voters than its target. To rejoin, the process needs an empty directory.
+   * Leaves the group for good, and closes. If this process is a voter, a caught-up learner is first promoted in its place. If there is no
+   * such learner, the voter waits for one. It does not wait if the group already has more voters than its target, the `voters` setting. To
+   * rejoin, the process needs an empty directory.
    *
    * @throws SmaltiError `TIMEOUT` if no replacement was ready in time. The process then stays a member, and stays open.
    */

@@ -30,8 +30,8 @@ export interface CollectionsPlatform {
  * Returns the typed API for a group that the program has joined itself with `composeNode` or `createNode`. Create `machine` with
  * `new KvMachine()` from `@smalti/keyspace`, and join with the same instance. Most programs use `openSmalti` instead.
  *
- * Call this function on every voter. A leader that has not called it neither fires stored schedules nor drops the unneeded results of
- * batches.
+ * Call this function on every voter. A leader that has not called it neither fires stored schedules nor deletes the unneeded job results of
+ * batches when memory is short.
  */
 export function openCollections(
   group: KvGroup,

@@ -13,8 +13,8 @@ const loadProtocols = async () => (await import('@smalti/server')).protocols;
 
 // This overload comes first, because TypeScript picks the first overload for options of the type `any`.
 /**
- * Starts this process as a member of a Raft group, and resolves when it can read and write. That needs a majority of the group's processes.
- * The options decide whether it uses the disk and the network:
+ * Starts this process as a member of a Raft group, and resolves when it can read and write. That needs a running majority of the group's
+ * voters. The options decide whether the process uses the disk and the network:
  *
  * - `openSmalti()` keeps its own data in memory. It opens no port, and needs no key.
  * - `openSmalti({ data })` also opens no port, and keeps the data in a directory, whose initial size is below 1 MB.

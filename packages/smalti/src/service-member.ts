@@ -24,7 +24,7 @@ export class ServiceMember<Commands, Queries> extends DefinedMember<Commands, Qu
   readonly live: LiveQueriesOf<Queries, LiveOptions>;
   /** Each function behaves like {@link query}. */
   override readonly queries: CallsOf<Queries, ReadOptions & CallerOptions>;
-  /** Lists, retries, cancels, runs and holds the scheduled tasks. */
+  /** Lists, retries, cancels and runs the scheduled tasks, and puts them on hold. */
   readonly scheduled: TaskControls;
   readonly #unguardedGroup: object;
   readonly #service: ServiceDefinition<Commands, Queries>;

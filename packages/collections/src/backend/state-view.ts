@@ -148,8 +148,9 @@ export interface LocalCopy extends Disposable {
 /**
  * A live local copy of one collection. `subscribe` and `getSnapshot` work unbound, as React's `useSyncExternalStore` calls them.
  *
- * Errors of `getSnapshot` reach React's error boundary, so close a mirror after its components have unmounted. For hydration, the hook's
- * third argument must return the content that the server has rendered, so send that content with the page.
+ * `getSnapshot` throws once the mirror is closed, and that error reaches React's error boundary. So close a mirror only after its
+ * components have unmounted. For hydration, the hook's third argument must return the content that the server has rendered, so send that
+ * content with the page.
  */
 export interface Mirror<Snapshot = unknown> extends Disposable {
   /** The milliseconds since an online node last confirmed that the copy is current. Always 0 on a member. */
@@ -158,17 +159,18 @@ export interface Mirror<Snapshot = unknown> extends Disposable {
    * Returns the whole content: a read-only `Map` or `Set` in byte order, an array for a vec, or the value of a cell or once. Arrays and
    * plain objects in it are frozen. Do not modify other values, such as bytes.
    *
-   * A snapshot keeps its identity until the content changes, and so does each unchanged value in it. It never shows a part of a
-   * transaction, but the mirrors of two collections can show one transaction at different moments. The first call after a change lists the
-   * whole collection, and decodes only new values. Until that call, a change copies nothing.
+   * Calls return the same object until the content changes, and an unchanged value stays the same object in the next snapshot. A snapshot
+   * shows all of a transaction's writes to this collection or none, but the mirrors of two collections can show one transaction at
+   * different moments. The first call after a change lists the whole collection, and decodes only new values. Until that call, a change
+   * copies nothing.
    *
    * @throws SmaltiError the reason if the mirror or its client has failed, `GROUP_CLOSED` if either was closed, or `ENCODING` while a value
    * cannot be decoded.
    */
   readonly getSnapshot: () => Snapshot;
   /**
-   * Calls `listener` after changes, and when the mirror fails or closes. One call can stand for several writes. An error of the listener
-   * is logged. Returns the function that unsubscribes.
+   * Calls `listener` after changes, and when the mirror fails or closes. Several writes may cause only one call of `listener`. An error of
+   * the listener is logged. Returns the function that unsubscribes.
    */
   readonly subscribe: (listener: () => void) => () => void;
   /** Drops the copy, unless other mirrors of the same collection are open. */

@@ -6,7 +6,7 @@ export interface CallOptions {
   readonly signal?: AbortSignal;
   /**
    * The call times out after this many milliseconds, or by default after ten seconds without progress. The error's `outcome` shows whether
-   * a write may still be applied. Waits for a lock, a job, a result or the value of a `once` have no default limit.
+   * a write may still be applied. A call that waits for a lock, a job, a job's result or the value of a `once` has no default timeout.
    */
   readonly timeoutMs?: number;
 }
@@ -18,7 +18,8 @@ export const CALL_OPTIONS: OptionNames<CallOptions> = { signal: true, timeoutMs:
  *
  * - `strong` is linearizable: the read sees every write that was acknowledged anywhere before the call.
  * - `weak` reads the state of this member, or of the client's node, however stale it is.
- * - `{ maxAgeMs }` reads that state if it is known to be no older than this, and otherwise behaves like `strong`.
+ * - `{ maxAgeMs }` reads that same state if it is known to be at most `maxAgeMs` milliseconds out of date, and otherwise behaves like
+ *   `strong`.
  */
 export type ReadConsistency = 'strong' | 'weak' | { readonly maxAgeMs: number };
 

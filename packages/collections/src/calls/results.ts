@@ -9,12 +9,15 @@ export interface Placed {
 }
 
 /**
- * A condition requires that a value is unchanged, or that a lock or a job is still held. Pass it in {@link TransactionOptions.if}.
- * Signatures also call this type `KvCondition`.
+ * A condition requires that a value is the same as when it was read, that a collection is unchanged, or that a lock or a job is still held.
+ * Pass it in {@link TransactionOptions.if}. Signatures also call this type `KvCondition`.
  */
 export type Condition = KvCondition;
 
-/** A value that was read, with a transaction condition that holds while the value is unchanged. */
+/**
+ * A value that was read, with a transaction condition that holds whenever the stored value equals it. Unlike Redis's `WATCH`, the condition
+ * holds again if the value is changed and then changed back. For a cell, the expiry must be the same too.
+ */
 export interface Seen<V> {
   /** The read includes all writes up to this log index. */
   readonly at: number;

@@ -53,8 +53,8 @@ export interface CloseOptions {
   /**
    * How many milliseconds `close` waits for running jobs and for work under locks. It may be `Infinity`. Default 5,000.
    *
-   * Without a majority, `close` can take about four seconds longer. A member that is ephemeral or hands over its vote can wait
-   * [up to a minute](docs/reference/members.md#scaling-down) more.
+   * Without a majority, `close` can take about four seconds longer. A member that is `ephemeral`, or that a learner replaces as a voter,
+   * can wait [up to a minute](docs/reference/members.md#scaling-down) more.
    */
   readonly timeoutMs?: number;
 }
@@ -63,14 +63,14 @@ const CLOSE_OPTIONS: OptionNames<CloseOptions> = { timeoutMs: true };
 const CLOSE_TIMEOUT_MS = 5_000;
 
 /**
- * Members and clients share this typed API. Methods such as `map` return a cheap handle to the collection of that name. Redis clients see
- * the same collections and topics, but no locks, job queues, schedules or rate limiters.
+ * Members of the group and clients both have this typed API. Methods such as `map` return a cheap handle to the collection of that name.
+ * Redis clients see the same collections and topics, but no locks, job queues, schedules or rate limiters.
  *
  * These rules apply to all handles:
  *
- * - The calls of one process take effect in call order, and a burst of calls waits its turn. The exceptions are calls that read before they
- *   write (`update`, `compareExchange` and transactions), and writes with an asynchronous schema. Await those before a call that must
- *   follow them.
+ * - The calls of one process take effect in call order, and calls beyond the process's limit on pending calls wait instead of failing. The
+ *   exceptions to call order are calls that read before they write (`update`, `compareExchange` and transactions), and writes with an
+ *   asynchronous schema. Await those before a call that must follow them.
  * - Methods such as `entries` and `values` return async iterators: use `for await` or `Array.fromAsync`. They throw if their `signal`
  *   aborts or the process closes. Leaving a loop, or calling `return()`, releases any iterator at once, also while it waits.
  * - An option that is `null` counts as not given, and a number may be a string such as `'5000'`. Durations are milliseconds, so `'5s'` is
@@ -242,7 +242,8 @@ export class Collections {
   }
 
   /**
-   * Returns a batch of jobs, to open, read or cancel a run of it.
+   * Returns a handle to the batch of jobs with this name. The handle opens, reads or cancels a [run](docs/reference/words.md#run) of the
+   * batch.
    *
    * @example
    * ```ts
@@ -280,8 +281,8 @@ export class Collections {
    * occurrence becomes exactly one job of the queue `schedule:<name>`, however many processes make this call. Like `work`, it resolves only
    * when the signal aborts or `close()` is called. The promise's property `stored` resolves as soon as the group holds the schedule.
    *
-   * - Each run waits for the earlier ones, as does any job that you put into the queue. A run whose process has crashed holds up the next
-   *   ones until its lease ends, after 30 seconds by default.
+   * - Each run waits until the earlier runs have ended. So does any job that you put into the schedule's queue yourself. A run whose
+   *   process has crashed holds up the next ones until its lease ends, after 30 seconds by default.
    * - If a handler exceeds `timeLimitMs`, its process starts no other run of the schedule until that handler has ended.
    *   `onTimeLimit: 'abandon'` turns this wait off.
    * - A name stands for one schedule. Declaring it twice in one process logs a warning.
@@ -324,10 +325,10 @@ export class Collections {
   }
 
   /**
-   * Adds a run of a declared schedule now, whatever its `overlap` is, and returns `{ id, changed, at }` with the id of its job. The run
-   * waits for earlier ones, and the schedule's regular times do not change.
+   * Adds a run now to a schedule that was declared with {@link schedule}, whatever the schedule's `overlap` is, and returns
+   * `{ id, changed, at }` with the id of its job. The run waits for earlier ones, and the schedule's regular times do not change.
    *
-   * @throws SmaltiError `REJECTED` if the schedule does not exist, or before state machine version 5.
+   * @throws SmaltiError `REJECTED` if the schedule does not exist, or the group's active state machine version is below 5.
    */
   runSchedule(name: string, options: CallOptions = {}): Promise<PutResult> {
     return runSchedule(this.#client, name, options);
@@ -338,7 +339,7 @@ export class Collections {
     return unschedule(this.#client, name, options);
   }
 
-  /** Yields the declared schedules with their recent runs, in the order of their names. */
+  /** Yields the schedules that were declared with {@link schedule}, with their recent runs, in the order of their names. */
   schedules(options: ReadOptions = {}): AsyncIterableIterator<ScheduleInfo> {
     return new StoredKey(this.#client, 'list of', 'schedules').iterate(options, (read) =>
       this.#listSchedules(read),
@@ -386,8 +387,8 @@ export class Collections {
   /**
    * Writes to several collections atomically. `work` reads first and then writes, all through `tx`. If a value that `work` has read changes
    * before the writes are applied, `work` is called again, so it must have no side effects. The call resolves with a {@link Transacted},
-   * and not with the result of `work`. Its `applied` is true if the writes were applied, and its `jobIds` has the ids of the jobs that they
-   * have put.
+   * and not with the result of `work`. `applied` is true if the writes were applied, and `jobIds` has the ids of the jobs that the
+   * transaction has put.
    *
    * If one write fails, such as an `increment` of a text, none is applied. Contended transactions take longer on a client than on a member.
    *
@@ -410,7 +411,7 @@ export class Collections {
    *
    * @throws SmaltiError `REJECTED` if a write fails, `TIMEOUT` if conflicts last too long, `BAD_OPTION` for an invalid option, a read after
    *   a write or an unsupported method, or an error of the group; and what `work` throws. After an error nothing has been written, unless
-   *   `outcome` is `unknown`.
+   *   the error's `outcome` is `unknown`.
    */
   transaction(work: TransactionWork, options?: TransactionOptions): Promise<Transacted> {
     return transact(this.#client, work, options);
@@ -434,9 +435,10 @@ export class Collections {
   }
 
   /**
-   * Runs `lead` in one process at a time, until `lead` returns or its signal aborts. The process that has waited longest then takes over,
-   * and this one campaigns again. The call keeps trying through outages. It resolves when `options.signal` aborts or `close()` is called,
-   * once `lead` has ended. If `lead` throws before `held.signal` has aborted, this process withdraws, and the call rejects with that error.
+   * Runs `lead` in one process at a time. `lead` should return when `held.signal` aborts. When `lead` returns or this process loses the
+   * election's lock, the process that has waited longest takes over, and this one waits for another turn. The call keeps trying through
+   * outages. It resolves when `options.signal` aborts or `close()` is called, once `lead` has ended. If `lead` throws before `held.signal`
+   * has aborted, this process withdraws, and the call rejects with that error.
    *
    * @example
    * ```ts
@@ -456,8 +458,8 @@ export class Collections {
   }
 
   /**
-   * Resolves once this process has applied the log up to `at`. Pass the `at` of a write made elsewhere to read it here. The write must be
-   * of the same cluster: see {@link Positioned.at}.
+   * Resolves once this process has applied the log up to `at`. Pass the `at` of another process's write, so that later reads in this
+   * process see that write. The write must be of the same cluster: see {@link Positioned.at}.
    *
    * @example
    * ```ts
@@ -476,11 +478,11 @@ export class Collections {
 
   /**
    * Shuts this process's work down. It aborts the `signal` of locks and elections, stops workers from taking jobs, and waits until all
-   * locks are released and all jobs have ended. Meanwhile their leases are renewed, and the whole API works.
+   * locks are released and all jobs have ended. Meanwhile the leases of those locks and jobs are renewed, and the whole API works.
    *
    * At `timeoutMs` it aborts `job.signal` and `held.lostSignal`, and `work` stops waiting for handlers that have a time limit. Work that is
-   * still running keeps its lock or job until the lease ends. An interrupted job runs again, and is charged neither a failure nor a lost
-   * lease.
+   * still running keeps its lock or job until the lease ends. An interrupted job runs again, and the interruption counts towards neither
+   * its `attempts` nor its `maxLostLeases`.
    *
    * If all members close at once, the last one has no majority, and cannot acknowledge its jobs. That is logged, and the jobs run again
    * after the restart.

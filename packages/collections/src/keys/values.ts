@@ -31,8 +31,8 @@ type SchemaResult<V> =
 /** How the values of a collection are encoded and validated. */
 export interface ValueOptions<V> {
   /**
-   * The codec decides how values are stored. The default is JSON, which `redis-cli` can show, and for a set it is text. With JSON, a `Date`
-   * comes back as a string. A `Map`, `Set`, `Error` or `NaN` loses its content, which logs one warning for each collection.
+   * The codec decides how values are stored. The default is JSON, which `redis-cli` can show. For a set, the default is plain text. With
+   * JSON, a `Date` comes back as a string. A `Map`, `Set`, `Error` or `NaN` loses its content, which logs one warning for each collection.
    *
    * Use {@link cborCodec} to keep such values, `textCodec` for plain text as Redis clients write it, and `bytesCodec` for bytes. Reading a
    * value that the codec cannot decode throws `ENCODING`, with the key in the message and in `details.key`.

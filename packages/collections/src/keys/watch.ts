@@ -23,7 +23,8 @@ export interface WatchOptions extends Pick<CallOptions, 'signal'> {
    * {@link EventStream.ready}.
    *
    * - The `position` of a change resumes exactly after that change, in any process.
-   * - A log index, such as `at`, begins after that write. If the write made several changes to the collection, they are all repeated.
+   * - A log index, such as `at`, begins after that write. But if the write made several changes to the collection, the watch begins with
+   *   all of those changes.
    * - 0 begins with the whole content, as a `lagged` event, or with `clear` if the collection is empty.
    * - A position from another cluster is treated like 0. The same applies to a position or index beyond the end of the log, as after a
    *   restore.
@@ -63,8 +64,8 @@ export interface Cleared extends Positioned {
  * An event with the collection's whole content. It is sent instead of single changes when the reader has fallen too far behind, or when
  * the whole collection was replaced.
  *
- * A node keeps the last 65,536 changes of all collections, within 16 MiB. Until the node serves its first watch, it keeps only 4,096
- * changes, within 1 MiB. After a restart, it has no changes from before its last checkpoint.
+ * A node keeps the last 65,536 changes, within 16 MiB, counted over all collections together. Until the node serves its first watch, it
+ * keeps only 4,096 changes, within 1 MiB. After a restart, it has no changes from before its last checkpoint.
  */
 export interface Lagged<State> extends Positioned {
   readonly type: 'lagged';

@@ -28,8 +28,9 @@ export class Held implements AsyncDisposable {
    * The fencing token, which is greater than that of every earlier holder. A resource that stores the greatest token it has seen and
    * rejects lower tokens is safe from a paused process that does not know yet that it has lost the lock.
    *
-   * Tokens derive from group time. They keep increasing after a restore if the clocks are correct, and the old cluster's group time was not
-   * ahead of them. Group time stays ahead if the voters' clocks were ever ahead.
+   * Tokens derive from [group time](docs/reference/words.md#group-time). They keep increasing after a restore if the new cluster's clocks
+   * are correct, and the old cluster's group time was not ahead of those clocks. Group time stays ahead if the voters' clocks were ever
+   * ahead.
    */
   readonly token: number;
   /**

@@ -24,8 +24,8 @@ export interface Holder {
  * change that order. It is not reentrant. A holder that fails to renew within `ttlMs` loses the lock, possibly without knowing: the
  * fencing token, {@link Held.token}, protects against such a holder.
  *
- * A waiting process that has died delays the others by about a second. A process that has waited five seconds for a lock that it holds
- * itself logs a warning.
+ * A waiting process that has died delays the others by about a second. A process logs a warning once it has waited five seconds for a lock
+ * that the same process already holds.
  */
 export class Lock {
   readonly #locks: ProcessLocks;
@@ -79,8 +79,9 @@ export class Lock {
   }
 
   /**
-   * Waits for the lock like {@link acquire}, runs `work`, releases the lock, and returns the result of `work`. `signal` ends the wait, and
-   * later aborts the signal that `work` receives. If the lock is lost meanwhile, a warning is logged and the result is still returned.
+   * Waits for the lock like {@link acquire}, runs `work`, releases the lock, and returns the result of `work`. Aborting `options.signal`
+   * ends the wait for the lock, or aborts `held.signal` if `work` is already running. If the lock is lost meanwhile, a warning is logged
+   * and the result is still returned.
    *
    * @example
    * ```ts

@@ -38,7 +38,10 @@ export interface RateLimitState {
 /** The result of `consume`. */
 export interface RateLimitDecision extends RateLimitState {
   readonly allowed: boolean;
-  /** The milliseconds until the same request can be allowed; 0 if it was allowed. A cost above the limit is never allowed, and gets `windowMs`. */
+  /**
+   * The milliseconds until the same request can be allowed; 0 if it was allowed. A cost above the limit is never allowed, and this field is
+   * then `windowMs`.
+   */
   readonly retryAfterMs: number;
   /** Identifies the key's window, for `refund`. */
   readonly window: number;
@@ -79,7 +82,7 @@ export class RateLimiter {
    * Decides on one request, in one log entry. A denied request resolves with `allowed: false`, and uses no units.
    *
    * A key is text or bytes of any length, or a number, which counts as its text. Requests whose key is `undefined` or `null` share one
-   * counter, which is logged.
+   * counter. Passing such a key logs a warning.
    *
    * @throws SmaltiError if the group cannot decide, for example without a quorum or when its memory reserve is used up.
    */
@@ -104,7 +107,10 @@ export class RateLimiter {
     return { allowed: isApplied, ...state, retryAfterMs: isApplied ? 0 : state.resetAfterMs, window };
   }
 
-  /** Gives units back to the key's window. Pass the `window` of the decision, so that a late refund is not taken off the next window. */
+  /**
+   * Gives units back to the key's window. Pass the `window` of the decision, so that a late refund does not lower the count of the next
+   * window.
+   */
   async refund(key: Name | number = '', options: RefundOptions = {}): Promise<RateLimitState> {
     const read = this.#storedKey.options(options, REFUND_OPTIONS);
     const [member, cost] = [this.#encodeKey(key), Math.min(this.#parseCost(read), MAX_UNITS)];

@@ -26,7 +26,7 @@ import {
 
 /** The options of `set` on a cell. */
 export interface CellOptions extends CallOptions {
-  /** The value expires after this many milliseconds of group time. Default: no TTL. */
+  /** The value expires after this many milliseconds of [group time](docs/reference/words.md#group-time). Default: no TTL. */
   readonly ttlMs?: number;
 }
 
@@ -52,8 +52,8 @@ export class ReplicatedCell<V> {
   }
 
   /**
-   * Writes the value, and replaces the cell's TTL. Resolves with `{ changed, at }` when a majority has the write on disk and this process
-   * has applied it.
+   * Writes the value, and replaces the cell's TTL with `ttlMs`, or with no TTL if `ttlMs` is omitted. Resolves with `{ changed, at }` when
+   * a majority has the write on disk and this process has applied it.
    */
   async set(value: V, options: CellOptions = {}): Promise<Changed> {
     const read = this.#storedKey.options(options, CELL_OPTIONS);
@@ -107,8 +107,8 @@ export class ReplicatedCell<V> {
   }
 
   /**
-   * Adds `by` to the number in the cell atomically, in one log entry. An empty cell counts as 0. The schema does not check the sum. The
-   * result is `{ value, at }`, with the sum as `value`.
+   * Adds `by` to the number in the cell atomically, in one log entry. An empty cell counts as 0. The sum is not validated against the
+   * `schema` option. The result is `{ value, at }`, with the sum as `value`.
    *
    * The codec must store numbers as decimal text, as the default does. With another codec the call throws `BAD_OPTION`, so use
    * {@link update}.
@@ -121,7 +121,7 @@ export class ReplicatedCell<V> {
    * const { value: id } = await smalti.cell<number>('next-id').increment();
    * ```
    *
-   * @throws SmaltiError `REJECTED` if the cell holds no number.
+   * @throws SmaltiError `REJECTED` if the cell holds a value that is not a number.
    */
   increment(by = 1, options: IncrementOptions = {}): Promise<Updated<number>> {
     return this.#singleValue.increment(by, options);
@@ -137,7 +137,7 @@ export class ReplicatedCell<V> {
     );
   }
 
-  /** Returns the current value, and a condition that stops a transaction if the value has changed. */
+  /** Returns the current value, and a condition that stops a transaction if the stored value differs from it by then: see {@link Seen}. */
   async see(options: ReadOptions = {}): Promise<Seen<V>> {
     const { result, at, conditions } = await this.#storedKey.look(
       { op: 'get', key: this.#storedKey.key },
@@ -146,7 +146,7 @@ export class ReplicatedCell<V> {
     return { at, value: this.#decode(textIn(result)), unchanged: conditions[0] as Condition };
   }
 
-  /** Returns a condition that stops a transaction if the value changes from now on. */
+  /** Returns a condition that stops a transaction if, by then, the cell's value or expiry differs from the current one. */
   unchanged(options: ReadOptions = {}): Promise<Condition> {
     return this.#storedKey.unchanged(options);
   }

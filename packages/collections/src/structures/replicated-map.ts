@@ -33,9 +33,9 @@ import {
 
 /** The options of `set` and `extend` on a map. */
 export interface EntryOptions extends CallOptions {
-  /** The entry expires after this many milliseconds of group time. Default: no TTL. */
+  /** The entry expires after this many milliseconds of [group time](docs/reference/words.md#group-time). Default: no TTL. */
   readonly ttlMs?: number;
-  /** Writes only new entries, or only existing ones. Default: both. */
+  /** With `absent`, an entry is written only if its key does not exist, and with `present` only if it does. By default it is always written. */
   readonly if?: 'absent' | 'present';
 }
 
@@ -62,8 +62,8 @@ export class ReplicatedMap<V> {
   }
 
   /**
-   * Writes the value, and replaces the entry's TTL. Resolves with `{ changed, at }` when a majority has the write on disk and this process
-   * has applied it. `changed` is false if the option `if` has prevented the write.
+   * Writes the value, and replaces the entry's TTL with `ttlMs`, or with no TTL if `ttlMs` is omitted. Resolves with `{ changed, at }` when
+   * a majority has the write on disk and this process has applied it. `changed` is false if the option `if` has prevented the write.
    *
    * @example
    * ```ts
@@ -153,8 +153,8 @@ export class ReplicatedMap<V> {
   }
 
   /**
-   * Adds `by` to a number atomically, in one log entry. A missing entry counts as 0. The schema does not check the sum. The result is
-   * `{ value, at }`, with the sum as `value`.
+   * Adds `by` to a number atomically, in one log entry. A missing entry counts as 0. The sum is not validated against the `schema` option.
+   * The result is `{ value, at }`, with the sum as `value`.
    *
    * The codec must store numbers as decimal text, as the default does. With another codec the call throws `BAD_OPTION`, so use
    * {@link update}.
@@ -169,7 +169,7 @@ export class ReplicatedMap<V> {
    * }
    * ```
    *
-   * @throws SmaltiError `REJECTED` if the entry holds no number.
+   * @throws SmaltiError `REJECTED` if the entry holds a value that is not a number.
    */
   async increment(key: Name, by = 1, options: IncrementOptions = {}): Promise<Updated<number>> {
     return await this.#singleValueAt(key).increment(by, options);
@@ -188,7 +188,7 @@ export class ReplicatedMap<V> {
     );
   }
 
-  /** Returns the current value, and a condition that stops a transaction if the value has changed. */
+  /** Returns the current value, and a condition that stops a transaction if the stored value differs from it by then: see {@link Seen}. */
   async see(key: Name, options: ReadOptions = {}): Promise<Seen<V>> {
     const { key: map } = this.#storedKey;
     const member = this.#storedKey.member(key);

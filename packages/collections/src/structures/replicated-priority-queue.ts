@@ -223,7 +223,7 @@ export class ReplicatedPriorityQueue<V> {
     return (await this.see(key, options)).value;
   }
 
-  /** Returns the current entry, and a condition that stops a transaction if its value or priority has changed. */
+  /** Returns the current entry, and a condition that stops a transaction if the entry has another value or priority by then. */
   async see(key: Name, options: ReadOptions = {}): Promise<Seen<QueueEntry<V>>> {
     const { key: queue } = this.#storedKey;
     const member = this.#storedKey.member(key);

@@ -169,7 +169,7 @@ export class ReplicatedVec<V> {
     return this.#decode(valuesOf(this.#storedKey.peek(this.#elementQuery(index)))[0], index);
   }
 
-  /** Returns the first index whose stored bytes equal those of `value`, or -1. */
+  /** Returns the index of the first element whose stored bytes equal the encoding of `value`, or -1 if there is none. */
   async indexOf(value: V, options: ReadOptions = {}): Promise<number> {
     const stored = await this.#codec.toStored(value);
     const query = {

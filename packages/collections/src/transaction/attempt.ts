@@ -23,12 +23,12 @@ export interface Transaction {
    */
   on<C extends object>(collection: C): InTransaction<C>;
   /**
-   * Acknowledges the job, and stores `result` if the job retains its result. The transaction is applied only if no other worker has the
-   * job. The value that the handler returns afterwards is ignored.
+   * Acknowledges the job, and stores `result` if the job was put with `keepResultMs` or `batch`. The transaction is applied only if no
+   * other worker has the job. The value that the handler returns afterwards is ignored.
    *
    * A transaction that calls `done` can use the [memory reserve](docs/reference/memory.md#the-reserve), so it still runs when memory is
-   * full and ordinary writes are refused. If it adds more data than the job frees, it is refused once its share of the reserve is used up.
-   * The job then waits until memory is free.
+   * full and ordinary writes are refused. If the transaction adds more data than removing the job frees, it is refused once its share of
+   * the reserve is used up. The job then waits until memory is free.
    */
   done(job: Job<unknown>, result?: unknown): void;
 }

@@ -28,7 +28,10 @@ const WRITE_METHODS = [
 
 type Write = (typeof WRITE_METHODS)[number];
 
-/** The members that cannot be used in a transaction, because they wait, are transactions themselves, or concern a queue as a whole. */
+/**
+ * The methods and properties that cannot be used in a transaction, because they wait, are transactions themselves, or concern a queue as a
+ * whole.
+ */
 const UNSUPPORTED_MEMBERS = [
   'compareExchange',
   'configure',

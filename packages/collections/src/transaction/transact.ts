@@ -15,7 +15,7 @@ import { Attempt, type DrainedIterators, type TransactionWork, type WrittenStep 
  * an explicit `timeoutMs`. It does not count against the default timeout, as long as the transactions ahead keep committing.
  */
 export interface TransactionOptions extends CallOptions {
-  /** Conditions that must hold too: that a value is unchanged since `see`, or that a lock is held. */
+  /** The writes are applied only if these conditions hold, such as the `unchanged` of a result of `see`, or the `held` of a lock. */
   readonly if?: readonly Condition[];
 }
 

@@ -8,8 +8,8 @@ export type Pages<T> = AsyncIterable<Iterable<T>>;
 /** An endless iterator over changes or events. */
 export interface EventStream<T> extends AsyncIterableIterator<T> {
   /**
-   * Resolves once the stream covers all writes that begin from then on, in any process. Await it before you ask another process for a write
-   * that the stream must yield. It waits through outages, and rejects if the stream or this process ends first.
+   * Resolves once the stream is sure to report every write that begins afterwards, in any process. Await it before you ask another process
+   * for a write that the stream must yield. It waits through outages, and rejects if the stream or this process ends first.
    */
   readonly ready: Promise<void>;
 }

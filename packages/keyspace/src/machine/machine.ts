@@ -275,7 +275,8 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
 
   /**
    * Applies a command. Failures are returned as error results, so apart from the case below, this never throws for a command that the codec accepts.
-   * @param evaluate is given only on the leader's fork. Without it, a script is not run.
+   * @param evaluate runs a Lua script. It is given only when the leader applies the command to a temporary copy of its state. Without it, a
+   *   script is not run.
    * @throws RejectCommand if the command is newer than the active machine version.
    */
   apply(command: KvCommand, context: KvContext, evaluate?: Evaluate): KvResult {

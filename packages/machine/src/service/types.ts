@@ -19,14 +19,15 @@ export interface QueryContext {
    * Identifies the holder of the ticket, as the JSON text `["issuer","subject"]`. Null means that the caller is unknown, so never treat
    * null as a privileged caller.
    *
-   * The node sets it, whatever the client sends. The issuer is `""` if the ticket has none. Compare and store the whole text, because
-   * two issuers may use the same subject. A member may pass any text as {@link CallerOptions.caller}.
+   * The node sets `caller` from the ticket, and a client cannot override it. The issuer is `""` if the ticket has none. Compare and store
+   * the whole text, because two issuers may use the same subject. A member may pass any text as {@link CallerOptions.caller}.
    */
   readonly caller: string | null;
   /**
    * Fails the call and undoes its writes, even if the handler catches the exception. The caller gets `REJECTED`, with `reason` as its
    * `cause.reason`. These reasons are reserved, and fail the call like an exception: `exception`, `time-limit`, `too-large`,
-   * `out-of-memory`, `unknown-command`, `unknown-query` and `not-run`. The reason `invalid-input` counts as a refusal by a schema.
+   * `out-of-memory`, `unknown-command`, `unknown-query` and `not-run`. The reason `invalid-input` is treated as if a schema had refused the
+   * input.
    *
    * The reason and the message are each cut after 1,000 characters.
    */
@@ -48,7 +49,7 @@ export interface ServiceContext extends QueryContext, CommandContext {
    * stays as a failed task. Tasks can overtake each other. The reference lists the
    * [rare cases in which a task waits or fails](docs/reference/services.md#scheduled-tasks).
    *
-   * TypeScript checks neither the name nor the input. The task stores the original input, not the schema's output.
+   * TypeScript checks neither the name nor the input. The task stores `input` as it was passed, not the output of the command's schema.
    *
    * @param key at most 1,024 bytes.
    * @param delayMs a negative delay counts as 0.
@@ -67,7 +68,7 @@ export interface ActionContext {
   readonly id: string;
   /** The number of this attempt, from 1. */
   readonly attempt: number;
-  /** Aborts after `timeoutMs`, and when the node stops leading. An attempt that ignores it can overlap the next one. */
+  /** Aborts after the action's `timeoutMs`, and when the node stops leading. An attempt that ignores it can overlap the next one. */
   readonly signal: AbortSignal;
 }
 
@@ -81,8 +82,9 @@ type ActionCall<Schema> =
       }['call'];
 
 /**
- * An action receives this context. The commands and queries that the action calls keep their order, have a null `caller`, and fail like
- * those of a member. Once `signal` has aborted or the action has returned, new calls fail with `ABORTED`; earlier ones may still commit.
+ * An action receives this context. The commands and queries that the action calls take effect in call order, have a null `caller`, and fail
+ * like those of a member. Once `signal` has aborted or the action has returned, new calls fail with `ABORTED`; earlier ones may still
+ * commit.
  */
 export interface ServiceActionContext<
   CommandSchemas = Record<string, unknown>,
@@ -153,7 +155,7 @@ export interface ScheduledTask {
   readonly hasOpenAttempt?: boolean;
   /** The number of attempts so far. `retry` resets it to 0. */
   readonly attempts: number;
-  /** The reason and the message of the last failure. */
+  /** The reason and the message of the last failure; null if the task has not failed since it was scheduled, or since `retry` was called. */
   readonly error: string | null;
 }
 
@@ -177,7 +179,7 @@ export interface ScheduledTasks {
   /**
    * Runs a failed task again, with the same id and a new count of attempts. Resolves with true once the task is pending, or with false if
    * no failed task has this key.
-   * @throws SmaltiError `REJECTED` until `logWritesSince` is active.
+   * @throws SmaltiError `REJECTED` until the machine version that `logWritesSince` names is active.
    */
   retry(key: string): Promise<boolean>;
 }
@@ -188,17 +190,20 @@ export interface ScheduledTasks {
  */
 export interface TaskControls extends ScheduledTasks {
   /**
-   * Removes a pending or failed task, and resolves with true if it existed. An attempt that has started keeps running. A repeating task
-   * skips the one occurrence that has this key.
+   * Removes a pending or failed task, and resolves with true if it existed. An attempt that has started keeps running. For a repeating
+   * task, only the occurrence that has this key is cancelled.
    * @throws SmaltiError `REJECTED` for the key `@repeat/NAME` of a repetition that is still declared.
    */
   cancel(key: string): Promise<boolean>;
   /**
    * Makes a pending or failed task due now, and resolves with true if it exists. The task does not run again at its original time.
-   * @throws SmaltiError `REJECTED` during a hold, and while the current leader runs an attempt.
+   * @throws SmaltiError `REJECTED` while {@link hold} is in effect, and while the current leader is running an attempt of this task.
    */
   runNow(key: string): Promise<boolean>;
-  /** Keeps all tasks from starting until {@link release}, across restarts and leader changes. Running actions finish, and `schedule` works. */
+  /**
+   * Keeps all tasks from starting until {@link release}, across restarts and leader changes. Running actions finish, and `schedule` still
+   * adds tasks.
+   */
   hold(): Promise<void>;
   /** Ends a hold, so that the due tasks start. */
   release(): Promise<void>;
@@ -264,7 +269,8 @@ export interface ServiceDeclaration<
   /** The oldest machine version that this code supports. Default: 1. */
   readonly oldestVersion?: number;
   /**
-   * The machine version from which only the leader runs handlers. Until that version is active, every replica runs them. Default: 1.
+   * From this machine version on, only the leader runs the handlers of commands, and logs their writes. Until that version is active, every
+   * replica runs those handlers. Default: 1.
    *
    * To switch a group from `defineMachine` to `defineService`, raise `version`, set this option to the same number, and never change it.
    *
@@ -288,10 +294,10 @@ export interface ServiceDeclaration<
     Checked<Queries> &
     Record<QueryNames, unknown>;
   /**
-   * Asynchronous functions with outside effects, which `schedule` or `repeat` starts. The leader runs a task at least once. It runs up to
-   * 16 tasks of each action at a time. A failed attempt is retried after a second, and that delay doubles with each failure, up to five
-   * minutes. Code before the first `await` has a [time limit](docs/reference/services.md#limits). Smalti cannot interrupt an endless loop
-   * that comes after an `await`.
+   * Asynchronous functions that may have effects outside the state. `schedule` or `repeat` creates a *task* for each call of an action. The
+   * leader runs a task at least once. It runs up to 16 tasks of each action at a time. A failed attempt is retried after a second, and that
+   * delay doubles with each failure, up to five minutes. Code before the first `await` has a
+   * [time limit](docs/reference/services.md#limits). Smalti cannot interrupt an endless loop that comes after an `await`.
    *
    * An action with options is `{ run, maxAttempts, timeoutMs }`. No command may share the name of an action.
    */
@@ -302,7 +308,8 @@ export interface ServiceDeclaration<
   >;
   /**
    * Runs commands or actions by a cron expression or an interval, such as `{ purge: '0 3 * * *', poll: '@every 90s' }`. Each occurrence
-   * becomes a task, whatever the outcome of the last one. The reference has the [rules](docs/reference/services.md#repeating-tasks).
+   * becomes a task, even if the task of the previous occurrence has failed. The reference has the
+   * [rules](docs/reference/services.md#repeating-tasks).
    */
   readonly repeat?: Readonly<Record<string, string | Repetition>>;
 }
@@ -317,8 +324,8 @@ export interface CallerOptions {
  * `defineService` returns this function, which creates an empty replica.
  *
  * On a node from `composeNode`, encode calls with {@link command} and {@link query}. Live queries need a member or a client, and the group
- * refuses `feed`, `feedMany` and `executeMany`. Only a platform with a `watchdog`, such as `nodePlatform()`, can end a handler that loops
- * without reading a map.
+ * refuses `feed`, `feedMany` and `executeMany`. Only a platform with a `watchdog`, such as `nodePlatform()`, can terminate a handler that
+ * loops endlessly without reading a map.
  */
 export interface ServiceDefinition<Commands = unknown, Queries = unknown>
   extends MachineDefinition<Commands, Queries> {

@@ -39,7 +39,7 @@ export interface ExploreOptions extends Omit<TestClusterOptions, 'seed' | 'logge
   readonly timeoutMs?: number;
 }
 
-/** The second argument of a worker, after its node or client. */
+/** The second argument of a *worker*, which is the function passed to `onEachNode` or `onEachClient`. */
 export interface WorkerContext {
   /** The name of the node or client. */
   readonly id: string;
@@ -62,7 +62,7 @@ export interface Exploration<Node = Smalti> {
   onEachNode(start: (node: Node, context: WorkerContext) => unknown): void;
   /**
    * Works like `onEachNode` for clients, whose number the option `clients` sets. The first call starts them, and `start` is called when a
-   * client has connected. Unlike the clients of `cluster.connect`, they crash, restart and are cut off.
+   * client has connected. Unlike the clients of `cluster.connect`, these clients are crashed, restarted and cut off by `injectFaults`.
    */
   onEachClient(start: (client: ClientOf<Node>, context: WorkerContext) => unknown): void;
   /**
@@ -75,8 +75,8 @@ export interface Exploration<Node = Smalti> {
    *   time can be interrupted.
    * - A process that holds a lock or a job can be paused at any sleep, read or write. The pause lasts until 5 to 25 seconds after the lease
    *   has ended, but ends at the latest a minute after `ms` has passed. So pass an `ms` above your longest lease.
-   * - No fault begins while a retried job has almost used up its attempts or leases. So faults alone do not move a job with the default
-   *   limits to the dead-letter queue.
+   * - No fault begins while a retried job is close to its limit of `attempts` or `maxLostLeases`. So faults alone do not move a job with
+   *   the default limits to the dead-letter queue.
    *
    * To read or write meanwhile, use a client from `cluster.connect()`, and await this promise afterwards. Such a client never crashes, and
    * is paused only while it holds a lock or a job.
@@ -116,7 +116,7 @@ const DEFAULT_RUN_TIMEOUT_MS = 3_600_000;
 const DEFAULT_FAULTS_MS = 60_000;
 const MAX_CLIENTS = 100;
 
-/** The error of {@link explore}. Its `cause` is what the scenario or a worker threw. */
+/** The error of {@link explore}. Its `cause` is the value that the scenario or a worker threw. */
 export class ExploreError extends Error {
   override readonly name = 'ExploreError';
   /** This seed has failed. Pass `seeds: [seed]` to replay it. */

@@ -35,7 +35,7 @@ export interface TestClusterOptions
    * - a read or a write is waiting, for example that of a client whose only node is down;
    * - a lock or a job has not been renewed since the last event. So the lease of a crashed holder runs out in full, and a lock with a TTL
    *   of an hour costs 20 simulated minutes after each event;
-   * - processes declare one schedule differently;
+   * - processes declare a schedule of the same name differently;
    * - the cluster runs a hand-written state machine that has `timeJumped`.
    *
    * A periodic checkpoint that is due during skipped time is taken when the skip ends. The fields `heardMs` and `ageMs` in a status do not
@@ -315,8 +315,8 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
    * Resolves once the clock has moved by `ms` milliseconds. This method does not move the clock itself. Use it to simulate work that
    * takes time, such as a job.
    *
-   * In a handler of `work`, `schedule`, `elect` or a lock's `run`, and in a worker of `explore`, it does not resolve while that process
-   * is paused.
+   * In a handler of `work`, `schedule`, `elect` or a lock's `run`, and in a worker of `explore`, it does not resolve while the process that
+   * runs the handler or worker is paused.
    */
   sleep(ms: number): Promise<void> {
     const process = this.#time.context.current;
@@ -324,8 +324,9 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
   }
 
   /**
-   * Moves the clock until `work` settles, and passes on its result or error. Use this method for a wait that only time can end, such as the
-   * wait for the lock of a crashed node. `work` must not wait for real I/O or timers, because the virtual timeout can pass first.
+   * Moves the clock until `work` settles, and passes on its result or error. Use this method for a promise that settles only if virtual
+   * time passes, such as the wait for the lock of a crashed node. `work` must not wait for real I/O or timers, because the virtual timeout
+   * can pass first.
    *
    * @param timeoutMs in virtual milliseconds. Default: ten minutes.
    * @throws SmaltiError `TIMEOUT` if `work` has not settled within `timeoutMs`.
@@ -354,7 +355,7 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
   /**
    * Freezes a node or a client as SIGSTOP or a long garbage collection would, for `ms` virtual milliseconds or until {@link resume}. Its
    * connections stay open, while its timers, messages and calls wait. {@link sleep} also waits if the process calls it in its handlers of
-   * `work`, `schedule`, `elect` and a lock's `run`. It does not notice that its leases run out.
+   * `work`, `schedule`, `elect` and a lock's `run`. The paused process does not notice that its leases run out.
    *
    * This method does not move the clock. If a process is paused without `ms`, its waiting calls do not move the clock either. So resume
    * such a process before you await its calls or its `close()`. `crash` and `restart` also end a pause.
@@ -400,8 +401,8 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
   }
 
   /**
-   * Splits the network, so that a node or a client reaches only its own group. The unlisted nodes and clients form one more group. A
-   * new partition replaces any earlier one.
+   * Splits the network, so that a node or a client reaches only those that are listed in the same array. The unlisted nodes and clients
+   * reach only each other. A new partition replaces any earlier one.
    */
   partition(...groups: readonly (readonly string[])[]): void {
     for (const group of groups) {

@@ -81,7 +81,7 @@ export class TestService<Commands, Queries> {
   readonly commands: CallsOf<Commands, CallOptions & CallerOptions>;
   /** Each function runs its query, and resolves with the result of the handler. */
   readonly queries: CallsOf<Queries, ReadOptions & CallerOptions>;
-  /** Lists, retries, cancels, runs and holds the scheduled tasks. */
+  /** Lists, retries, cancels and runs the scheduled tasks, and puts them on hold. */
   readonly scheduled: TaskControls;
   /** Commands receive this value as `time`, in milliseconds since 1970. It changes only when the test sets or advances it. */
   now: number;
@@ -142,8 +142,9 @@ export class TestService<Commands, Queries> {
   }
 
   /**
-   * Moves {@link now} forward, and runs each task at its due time. It awaits every attempt of an action for up to its `timeoutMs` of real
-   * time, during which `now` stands still. Overlapping calls run one after another, so their times add up.
+   * Moves {@link now} forward, and runs each task at its due time. It awaits every attempt of an action for up to the action's `timeoutMs`
+   * of real time, during which `now` stands still. Overlapping calls of `advance` run one after another, so `now` moves by the sum of their
+   * `ms`.
    */
   async advance(ms: number): Promise<void> {
     if (!Number.isFinite(ms) || ms < 0) throw invalidOption('ms', ms, 'a number of milliseconds, at least 0');

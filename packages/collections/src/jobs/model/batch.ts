@@ -45,7 +45,7 @@ export interface BatchStatus {
   /** Identifies the run. A later run has a greater number. */
   readonly run: number;
   readonly createdAt: Date;
-  /** The number of members: the sum of the next three fields. */
+  /** The number of members: the sum of `unfinished`, `completed` and `failed`. */
   readonly total: number;
   /**
    * The members that are waiting, delayed or running. The members of a destroyed queue count here until the group has marked them as
@@ -67,7 +67,7 @@ export interface BatchStatus {
 export interface BatchMember<R = unknown> {
   readonly id: string;
   readonly queue: string;
-  /** A member that was drained or destroyed is `cancelled`. */
+  /** A member that was removed by `drain` or `destroy` on its queue is `cancelled`. */
   readonly state: JobState;
   /** The value that the handler of a completed member has returned. The field is absent if `resultDropped` is set. */
   readonly result?: R;
@@ -78,7 +78,7 @@ export interface BatchMember<R = unknown> {
   readonly resultDropped?: true;
   /** Why the member died, while it is in the dead-letter queue. */
   readonly reason?: string;
-  /** The batch for which this member waits, and its run. */
+  /** The name of the batch for which this member waits. `afterRun` is the number of that batch's run. */
   readonly after?: string;
   readonly afterRun?: number;
 }
@@ -102,8 +102,8 @@ const ownBatchHandles = new WeakSet<Batch>();
  * job that waits for a run is *held*. A run ends once all its members have finished and at least one held job has stopped waiting for it.
  * Cancelling a run also ends it.
  *
- * A run is kept while a live or dead job refers to it, and then for an hour. A run from {@link open} is kept for `keepMs` instead, until a
- * held job has stopped waiting for it or you cancel it.
+ * A run is kept while an unfinished or dead job refers to it, and then for an hour. For a run from {@link open}, `keepMs` replaces that
+ * hour, but only until a held job has stopped waiting for the run or you cancel the run.
  *
  * A run keeps its members' results as JSON: up to 1 MiB each, and 64 MiB in all. Once no job refers to a run, its results are deleted when
  * you cancel the run, or when [memory is short](docs/reference/memory.md).
@@ -126,8 +126,8 @@ export class Batch<R = unknown> {
 
   /**
    * Starts a new run, and returns its handle for the options `batch` and `after`. Earlier runs are unaffected. A put with the handle is
-   * refused once the run is cancelled or removed. A step cannot store a handle, so a step that opens a batch should return the handle's
-   * `run`.
+   * refused once the run is cancelled or removed. A job's step cannot store a handle as its result, so a step that opens a batch should
+   * return the handle's `run` number.
    *
    * @example
    * ```ts
@@ -154,7 +154,10 @@ export class Batch<R = unknown> {
     return new Batch(at.client, { name, run: integerOf(result) });
   }
 
-  /** Returns the counts; undefined if the run does not exist, or has been removed. */
+  /**
+   * Returns the run's status, with its numbers of unfinished, completed and failed members; undefined if the run does not exist, or has
+   * been removed.
+   */
   async status(options: ReadOptions = {}): Promise<BatchStatus | undefined> {
     const page = await this.#readPage(this.#reference, '', 0, options);
     if (page === null) return undefined;
@@ -196,8 +199,8 @@ export class Batch<R = unknown> {
    * Cancels the jobs that wait for the batch, and its waiting and delayed members. With `running: true`, it also cancels the running
    * members.
    *
-   * Cancelling is final: the run accepts no more members. If no live or dead job refers to the run, its results are deleted. Other batches
-   * for which the members wait are not cancelled.
+   * Cancelling is final: the run accepts no more members. If no unfinished or dead job refers to the run, its results are deleted. Other
+   * batches for which the members wait are not cancelled.
    *
    * Cancelling a large batch takes many log entries. `timeoutMs` applies to each entry, and workers keep taking jobs in between.
    */

@@ -57,23 +57,29 @@ export interface JobStatus<R = unknown> {
   readonly reason?: string;
   /** The error that a dead job's last attempt threw, if any. */
   readonly error?: JobError;
-  /** The last ten failed attempts of a live or dead job that were followed by a retry, oldest first. */
+  /** The last ten failed attempts that were followed by a retry, oldest first. Only an unfinished or dead job has them. */
   readonly errors?: readonly FailedAttempt[];
   /** True for a running job that was cancelled, until its handler has ended. */
   readonly cancelling?: boolean;
-  /** The batch of which a live or dead job is a member, and its run. */
+  /** The name of the batch of which an unfinished or dead job is a member. `batchRun` is the number of that batch's run. */
   readonly batch?: string;
   readonly batchRun?: number;
-  /** The batch for which a delayed job waits, and its run. A dead job would wait for it again if it were requeued. */
+  /**
+   * The name of the batch for which a delayed job waits, or for which a dead job would wait again if it were requeued. `afterRun` is the
+   * number of that batch's run.
+   */
   readonly after?: string;
   readonly afterRun?: number;
-  /** The job dies unless a worker takes it before this date. */
+  /** The job moves to the dead-letter queue unless a worker takes it before this date. */
   readonly startBy?: Date;
 }
 
-/** The state of a job, with its data. */
+/** The status of a job, with the `value` that was put. */
 export interface JobInfo<V, R = unknown> extends JobStatus<R> {
-  /** The job's data. It is undefined after the job has completed or was cancelled, or if the queue's codec cannot decode it. */
+  /**
+   * The value with which the job was put. It is undefined after the job has completed or was cancelled, or if the queue's codec cannot
+   * decode it.
+   */
   readonly value: V | undefined;
 }
 

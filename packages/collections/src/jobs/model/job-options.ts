@@ -19,8 +19,8 @@ export interface Backoff {
   /** The delay after the first failure, in milliseconds. It doubles with each further failure, up to `maxDelayMs`. */
   readonly delayMs: number;
   /**
-   * The delay stops doubling here. With `Infinity` it never stops. Default: five minutes, and at least `delayMs`. A warning is logged if
-   * the default stops the doubling before the last attempt.
+   * The longest delay, in milliseconds. With `Infinity`, the delay never stops doubling. Default: five minutes or `delayMs`, whichever is
+   * longer. A warning is logged if the default stops the doubling before the last attempt.
    */
   readonly maxDelayMs?: number;
   /** Each delay is shortened by a random amount of up to this fraction, from 0 to 1. Default 0. */
@@ -41,8 +41,8 @@ export interface JobOptions {
   /** A job moves to the dead-letter queue when it has failed this often. Lost leases and shutdowns do not count. Default 5. */
   readonly attempts?: number;
   /**
-   * A job moves to the dead-letter queue when its lease has run out this often, as it does when the worker crashes. With 1, a job is not run
-   * again after a crash. Default: `attempts`, and at least 4.
+   * A job moves to the dead-letter queue when its lease has run out this often, as it does when the worker crashes. With 1, a job is not
+   * run again after a crash. Default: `attempts` or 4, whichever is greater.
    */
   readonly maxLostLeases?: number;
   /** The delay before `work` retries a failed job: a fixed number of milliseconds, or an exponential backoff. Default: the worker's `retryMs`. */
@@ -62,10 +62,10 @@ export interface ProducerOptions {
   /** Jobs with a higher priority are always taken first, so they can starve lower ones. The range is 0 to 1,023. Default 0. */
   readonly priority?: number;
   /**
-   * The job's outcome is retained for this many milliseconds after the job has completed or was cancelled. `WorkQueue.result` works only
-   * if the outcome is retained. Default 0.
+   * The job's final status and result are retained for this many milliseconds after the job has completed or was cancelled.
+   * `WorkQueue.result` works only if they are retained. Default 0.
    *
-   * A queue retains at most 100,000 results and 64 MiB. Beyond that, those that expire first are dropped.
+   * A queue retains at most 100,000 results and 64 MiB. Beyond either limit, the results that would expire soonest are dropped.
    */
   readonly keepResultMs?: number;
 }
@@ -110,10 +110,11 @@ export const PRODUCER_OPTIONS = optionsSetBy('producer') as OptionNames<Producer
 /** The options of a job queue. */
 export interface WorkQueueOptions<V> extends ValueOptions<V>, JobOptions, ProducerOptions {
   /**
-   * The module `@opentelemetry/api`. Jobs then carry the trace context of their `put`, and `work` runs each attempt in a span below it.
+   * The module `@opentelemetry/api`. Jobs then carry the trace context of their `put`, and `work` runs each attempt in a child span of that
+   * context.
    *
-   * The stored context includes baggage. If it exceeds 1 KiB, only `traceparent` is stored. The consumer span is named `process <queue>`,
-   * and is an error if the attempt fails, times out or loses its lease. After `take`, pass {@link Job.traceContext} to
+   * The stored context includes baggage. If the context exceeds 1 KiB, only `traceparent` is stored. The consumer span is named
+   * `process <queue>`, and is an error if the attempt fails, times out or loses its lease. After `take`, pass {@link Job.traceContext} to
    * `propagation.extract` yourself.
    */
   readonly telemetry?: JobTelemetry;
@@ -136,8 +137,8 @@ export interface PutOptions<V = unknown> extends CallOptions, JobOptions, Produc
   /** The jobs can be taken from this date on: a `Date`, milliseconds since 1970, or an ISO text with a time zone. A past date means now. */
   readonly runAt?: Date | number | string;
   /**
-   * The job is due this many milliseconds after the last put with its `dedupKey`. It has the value and options of that put, and keeps its
-   * id. The key is held as with `dedupUntil: 'started'`, so a put during a run leads to one more run.
+   * The job is due this many milliseconds after the last put with its `dedupKey`. The job has the value and options of that last put, and
+   * keeps its original id. The key is held as with `dedupUntil: 'started'`, so a put while the job is running adds one more job.
    */
   readonly debounceMs?: number;
   /**
@@ -149,17 +150,19 @@ export interface PutOptions<V = unknown> extends CallOptions, JobOptions, Produc
    */
   readonly key?: JobKey<V>;
   /**
-   * The job is not added while another job holds the same deduplication key. A `putAll` of several values needs a function. A key that
-   * looks accidental, such as `user:undefined`, is logged.
+   * The job is not added while another job holds the same deduplication key. In a `putAll` of several values, this option must be a
+   * function that returns each value's key. A key that looks accidental, such as `user:undefined`, causes a warning.
    */
   readonly dedupKey?: JobKey<V>;
   /**
-   * Decides how long a job holds its deduplication key. A dead job that is requeued takes its key back, unless it had `afterMs`.
+   * Decides how long a job holds its deduplication key. A dead job that is requeued holds its deduplication key again, unless it was put
+   * with `afterMs`.
    *
-   * - With `finished`, the default, the key is held until the job completes, dies or is cancelled. So each key has at most one live job.
-   * - With `started`, it is held until a worker takes the job. Use this for a job that must run again if its data changes
-   *   meanwhile. The next job with that deduplication key waits until the started job has finished. Only then does it join the
-   *   order of the jobs with its `key`.
+   * - With `finished`, the default, the key is held until the job completes, dies or is cancelled. So each key has at most one job that is
+   *   waiting, delayed or running.
+   * - With `started`, it is held until a worker takes the job. Use this for a job that must run again if the data that it works on changes
+   *   while it runs. The next job with that deduplication key waits until the started job has finished. Only then does it join the order of
+   *   the jobs with its `key`.
    * - Use `{ afterMs }` for throttling, and for repeating a `put` whose outcome is unknown.
    */
   readonly dedupUntil?:
@@ -173,8 +176,8 @@ export interface PutOptions<V = unknown> extends CallOptions, JobOptions, Produc
    * Makes the jobs members of a batch. A handle from `batch.open()` or `job.batch` selects one run of the batch. A name selects the newest
    * run, or starts a new run if the newest has ended.
    *
-   * If the jobs have a `dedupKey`, make `batch.run` a part of it, because a duplicate never joins a new run. Neither `batch` nor `after`
-   * can be combined with `debounceMs`. The reference covers
+   * If the jobs have a `dedupKey`, make `batch.run` a part of it, because a job that duplicates one of an earlier run is never added to the
+   * new run. Neither `batch` nor `after` can be combined with `debounceMs`. The reference covers
    * [cancelled runs and other rare cases](docs/reference/jobs.md#puts-into-a-batch).
    */
   readonly batch?: string | Batch | undefined;
@@ -183,19 +186,19 @@ export interface PutOptions<V = unknown> extends CallOptions, JobOptions, Produc
    * run, even if it has ended.
    *
    * A held job is `delayed`, so it does not count in `waiting` or `oldestWaitingAt`, and `cancel` and `drain` remove it. Its `delayMs`
-   * counts from the put. Once released, the job joins its queue, behind the other jobs of its `key`. Adding members to the batch afterwards
-   * does not hold it again.
+   * counts from the put, not from its release. Once released, the job joins its queue, behind the other jobs of its `key`. Adding members
+   * to the batch afterwards does not hold it again.
    *
    * The reference covers [cancelled runs and cycles](docs/reference/jobs.md#puts-into-a-batch).
    */
   readonly after?: string | Batch | undefined;
   /**
-   * Decides what happens to the waiting jobs if a member of the batch in `after` has failed. With `die`, they move to the dead-letter
+   * Decides what happens to the jobs of this put if a member of the batch in `after` has failed. With `die`, they move to the dead-letter
    * queue. With `run`, they run anyway. Default `die`.
    *
-   * A dead job that is requeued is held again by the same run. A cancelled member, or a dead one that was removed, counts as failed for
-   * good. In that case, put the held job again with `onBatchFailure: 'run'` and `after: smalti.batch(name, { run: status.afterRun })`, or
-   * repeat the work in a new run.
+   * A dead job that is requeued is held again by the same run. A cancelled member, or a dead one that was removed, counts as failed
+   * permanently. In that case, put the held job again with `onBatchFailure: 'run'` and
+   * `after: smalti.batch(name, { run: status.afterRun })`, or repeat the work in a new run.
    */
   readonly onBatchFailure?: 'die' | 'run';
   /**

@@ -28,13 +28,19 @@ import type { JobTracing } from './tracing.ts';
 
 /** The result of `put`. `changed` is false for a duplicate, and true if `debounceMs` has replaced the value of a job. */
 export interface PutResult extends Changed {
-  /** The id of the job, or of the earlier job that it duplicates. It is null only during a rolling upgrade from state machine version 3, or if its batch was cancelled. */
+  /**
+   * The id of the job, or of the earlier job that it duplicates. It is null only during a rolling upgrade from state machine version 3, or
+   * if the job was not added because its batch was cancelled.
+   */
   readonly id: string | null;
 }
 
 /** The result of `putAll`. `changed` is true if at least one job was added. */
 export interface PutAllResult extends Changed {
-  /** One id for each value, as in {@link PutResult}. It is null only during a rolling upgrade from state machine version 3, or if their batch was cancelled. */
+  /**
+   * One id for each value, as in {@link PutResult}. `ids` is null only during a rolling upgrade from state machine version 3, or if the
+   * jobs were not added because their batch was cancelled.
+   */
   readonly ids: readonly string[] | null;
   /** The positions of the values that were not added, because an earlier job or an earlier value of this call holds their `dedupKey`. */
   readonly duplicates: readonly number[];

@@ -11,8 +11,8 @@ import { isVersionError } from './job-error.ts';
 import { MAX_COUNT, parseMs, RESEND_DELAY_MS } from './job-options.ts';
 
 /**
- * Limits that apply to all workers of a queue together. They are stored in the group, and a limit that is not given keeps its value. `work`
- * and `configure` both set them, and the last call wins.
+ * Limits that apply to all workers of a queue together. They are stored in the group, and a limit that is not given keeps its stored value.
+ * `work` and `configure` both set them, and the last call wins.
  *
  * The limits count the jobs that hold a lease, not the handlers that are running. So the next job of a key can start while the
  * previous handler still runs. That happens if the handler continues after it has lost its lease, or continues for more than
@@ -25,17 +25,20 @@ export interface QueueLimits {
    */
   readonly rateLimit?: RateLimit | false;
   /**
-   * How many jobs with the same `key` run at a time. Initially 1, which also keeps them in order. A new value applies from a key's next
-   * start. After the value is lowered, the jobs that were ready may start out of order.
+   * The maximum number of jobs with the same `key` that run at a time. Initially 1, which also keeps them in order. A new value applies
+   * from a key's next start. After the value is lowered, the jobs that were ready may start out of order.
    */
   readonly keyConcurrency?: number;
-  /** How many jobs of the queue run at a time. `false` removes the limit. A free slot goes to the highest priority. */
+  /**
+   * The maximum number of the queue's jobs that run at a time. `false` removes the limit. A free slot goes to the job with the highest
+   * priority.
+   */
   readonly queueConcurrency?: number | false;
   /**
    * At most `limit` jobs with the same `key` start within any `windowMs`. `false` removes the limit. Jobs without a key are not limited,
-   * and a throttled key does not hold up the others. Each start takes about 200 bytes until it leaves the window.
+   * and a throttled key does not hold up the others. The queue remembers each start for `windowMs`, which takes about 200 bytes of memory.
    *
-   * A job that waits for its key's rate counts as `delayed`, and the key's later jobs as `waiting`. A new rate applies from a key's next
+   * A job that this limit holds back counts as `delayed`, and the key's later jobs as `waiting`. A new rate applies from a key's next
    * start, so a job that is already delayed waits as long as the old rate requires. Call `retry(id)` to apply the new rate to that job.
    */
   readonly keyRateLimit?: RateLimit | false;
@@ -73,7 +76,10 @@ export const QUEUE_LIMIT_OPTIONS: OptionNames<QueueLimits> = {
 
 /** The options of `pause`. */
 export interface PauseOptions extends CallOptions {
-  /** The queue resumes by itself after this many milliseconds, unless it is paused for longer. Default: it stays paused until `resume`. */
+  /**
+   * The queue resumes by itself after this many milliseconds, unless another call of `pause` has paused it for longer. Default: it stays
+   * paused until `resume`.
+   */
   readonly forMs?: number;
 }
 

@@ -21,7 +21,7 @@ export interface QueueStats extends QueueLimitStats {
    * number to start the first worker.
    */
   readonly waiting: number;
-  /** The number of jobs that wait for their due time, for a retry, for the rate of their key or for a batch. */
+  /** The number of jobs that wait for their due time, for a retry, for `keyRateLimit` to allow them, or for a batch. */
   readonly delayed: number;
   readonly running: number;
   readonly dead: number;
@@ -33,7 +33,7 @@ export interface QueueStats extends QueueLimitStats {
    */
   readonly totals: QueueCounters;
   readonly paused: boolean;
-  /** The number of stored schedules that feed the queue. It is absent if there is none. */
+  /** The number of stored schedules that put jobs into the queue. It is absent if there is none. */
   readonly schedules?: number;
   /** The end of a pause that was set with `forMs`. It is absent at other times. */
   readonly pausedUntil?: Date;

@@ -7,7 +7,10 @@ import type { StoredKey } from '../../keys/stored-key.ts';
 import { type CancelOptions, readCancelOptions } from '../model/cancel-options.ts';
 import { parseJobPage, toStoredJobId } from '../model/job-info.ts';
 
-/** Names a job by its id, or by the `dedupKey` with which it was put. */
+/**
+ * Names a job by its id, or by the `dedupKey` with which it was put. The type admits null because the `id` from `put` can be null, but a
+ * call with null throws `BAD_OPTION`.
+ */
 export type JobReference = string | null | { readonly dedupKey: Name };
 
 /** The result of `drain`. */

@@ -13,7 +13,7 @@ import { parseQueueState, type QueueState } from '../model/queue-state.ts';
 /** A job in the dead-letter queue. */
 export interface DeadJob<V> {
   readonly id: string;
-  /** The job's data; undefined if the queue's codec cannot decode it. */
+  /** The value with which the job was put; undefined if the queue's codec cannot decode it. */
   readonly value: V | undefined;
   /** The number of attempts. */
   readonly attempts: number;

@@ -20,8 +20,8 @@ import { hasVersion5 } from '../model/queue-state.ts';
 export interface JobEvent {
   readonly type: JobEventView['type'];
   /**
-   * The event's sequence number. Pass it as `after` to resume after this event, in any process. A number does not identify its cluster, so
-   * discard stored numbers after a restore or `destroy`.
+   * The event's sequence number. Pass it as `after` to resume after this event, in any process. The same numbers can be used again for
+   * other events, so discard stored numbers after a restore or `destroy`.
    */
   readonly sequence: number;
   readonly id: string;
@@ -34,7 +34,10 @@ export interface JobEvent {
 /** The reader has fallen behind by more events than the queue retains, or its `after` is beyond the queue's last event, as after a restore or `destroy`. */
 export interface JobEventsLagged {
   readonly type: 'lagged';
-  /** The number of skipped events. If `after` was beyond the last event, the reader may have missed any of them, so all are counted. */
+  /**
+   * The number of skipped events. If `after` was beyond the last event, the reader may have missed any of them, so `missed` counts all
+   * events that the queue has recorded.
+   */
   readonly missed: number;
 }
 

@@ -64,10 +64,10 @@ const JOBS_PER_PAGE = 100;
 
 /**
  * A job queue that all processes share. Jobs are taken by priority and then oldest first, and run at least once, so handlers should be
- * idempotent. `V` is the type of a job's data, and `R` that of its result.
+ * idempotent. `V` is the type of a job's `value`, and `R` that of its result.
  *
  * A ticket with the grant `put` allows `put`, `putAll`, `status`, `result`, `size` and `stats`. The other calls need `work`. An option that
- * has no effect where it is given, such as `timeLimitMs` with `take`, is logged once for each queue.
+ * has no effect where it is given, such as `timeLimitMs` with `take`, causes one warning for each queue.
  */
 export class WorkQueue<V, R = unknown> {
   /** The dead-letter queue. */
@@ -123,8 +123,8 @@ export class WorkQueue<V, R = unknown> {
    * Adds all the jobs atomically, in order, and returns `{ ids, duplicates, changed, at }`. With `batch`, an empty list creates the batch
    * too.
    *
-   * One call adds at most 10,000 jobs with `batch`, `after` or a deadline. A transaction can add about 12,000 such jobs with several calls
-   * of `putAll`, or 7,000 with `put`, before it reaches its [work limit](docs/reference/redis-limits.md#large-writes).
+   * A call with `batch`, `after`, `startWithinMs` or `startBy` may add at most 10,000 jobs. A transaction can add about 12,000 such jobs
+   * with several calls of `putAll`, or 7,000 with `put`, before it reaches its [work limit](docs/reference/redis-limits.md#large-writes).
    */
   async putAll(values: Iterable<V>, options: PutOptions<V> = {}): Promise<PutAllResult> {
     const read = this.#storedKey.options(options, PUT_OPTIONS);
@@ -170,8 +170,8 @@ export class WorkQueue<V, R = unknown> {
 
   /**
    * Takes a job that the caller then ends itself, with {@link Job.done} or {@link Job.retry}; `close()` waits until the job has ended.
-   * `take` waits until there is a job, or returns undefined after `timeoutMs`. Such a job has no time limit and no backoff, and the caller
-   * renews its lease with {@link Job.extend}.
+   * `take` waits until there is a job, or returns undefined after `timeoutMs`. `timeLimitMs` and `backoff` do not apply to a job from
+   * `take`, and the caller renews its lease with {@link Job.extend}.
    *
    * @example
    * ```ts
@@ -205,7 +205,7 @@ export class WorkQueue<V, R = unknown> {
     return parseQueueState((await this.#storedKey.query(query, options)).result).size;
   }
 
-  /** Returns the number of jobs in each state, the totals and the limits. */
+  /** Returns the number of jobs in each state, the running totals of completions and failures, and the queue's limits. */
   async stats(options: ReadOptions = {}): Promise<QueueStats> {
     return toQueueStats(
       this.#storedKey.client,
@@ -216,8 +216,9 @@ export class WorkQueue<V, R = unknown> {
   }
 
   /**
-   * Returns a job with its data; undefined if it does not exist, or has ended without `keepResultMs`. `{ dedupKey }` finds the job that
-   * holds that key. If no job holds the key, it finds the job that released the key by starting, as with `dedupUntil: 'started'`.
+   * Returns a job's status and its `value`; undefined if the job does not exist, or has ended without `keepResultMs`. `{ dedupKey }` finds
+   * the job that holds that key. If no job holds the key, it finds the job that released the key by starting, as with
+   * `dedupUntil: 'started'`.
    */
   async get(id: JobReference, options: ReadOptions = {}): Promise<JobInfo<V, R> | undefined> {
     const {
@@ -229,7 +230,10 @@ export class WorkQueue<V, R = unknown> {
     );
   }
 
-  /** Like {@link get}, but without the job's data, so a ticket that only allows `put` is enough. */
+  /**
+   * Returns the job as {@link get} does, including its `result`, but without its `value`. A ticket that allows only `put` may call this
+   * method.
+   */
   async status(id: JobReference, options: ReadOptions = {}): Promise<JobStatus<R> | undefined> {
     const [job] = (await lookUpJob(this.#storedKey, id, false, options)).jobs;
     return job && toJobStatus(this.#storedKey.client, job);
@@ -266,7 +270,7 @@ export class WorkQueue<V, R = unknown> {
    * If no result can come, the error's `details.reason` is one of these:
    *
    * - `dead`, `cancelled` or `not-found`;
-   * - `not-retained`, if the job has no `keepResultMs`. Once such a job has ended, it is `not-found`;
+   * - `not-retained`, if the job has no `keepResultMs`. Once such a job has ended, the reason is `not-found`;
    * - `result-dropped`, if the result was too large or not JSON, or memory was full.
    *
    * @example
@@ -317,9 +321,9 @@ export class WorkQueue<V, R = unknown> {
   }
 
   /**
-   * Deletes the queue at once, with all its jobs, results, events, settings and schedules. Running jobs lose their leases. Their `signal`
-   * reports that at the next renewal. Readers of events get `lagged`, and go on. Stop the workers first, because a running worker does not
-   * store its queue limits again.
+   * Deletes the queue at once, with all its jobs, results, events, settings and schedules. Running jobs lose their leases, and the `signal`
+   * of each aborts when its worker next tries to renew the lease. Readers of events get `lagged`, and go on. Stop the workers first,
+   * because the queue limits that were passed to `work` are deleted too, and a running worker does not store them again.
    */
   destroy(options: CallOptions = {}): Promise<Changed> {
     return this.#storedKey.change({ op: 'deletequeue', name: this.#storedKey.key }, options);
@@ -361,9 +365,10 @@ export class WorkQueue<V, R = unknown> {
   }
 
   /**
-   * Yields an event whenever a job of any process completes, fails, dies or is cancelled. The call turns recording on with a write, and
-   * `ready` resolves once that is applied. The queue then retains its last 10,000 events. After `configure({ events: false })`, the loop
-   * yields nothing. Events arrive in order, and a reader that falls behind the retained ones gets a `lagged` event.
+   * Yields an event whenever a job of any process completes, fails, dies or is cancelled. The call makes a write that turns on the queue's
+   * recording of events, and the stream's `ready` resolves once that write is applied. The queue then retains its last 10,000 events. After
+   * `configure({ events: false })`, the loop yields nothing. Events arrive in order, and a reader that falls behind the retained ones gets
+   * a `lagged` event.
    *
    * @example
    * ```ts

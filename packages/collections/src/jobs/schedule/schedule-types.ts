@@ -17,7 +17,7 @@ export interface Interval {
    * The first occurrence: a `Date`, milliseconds since 1970, or an ISO text with a time zone. To align the interval with a time early in
    * 1970, pass a `Date` instead of a small number. Occurrences before the schedule's creation do not run; to run at once, call
    * `runSchedule` or `runNow`. After a [change](docs/reference/schedules.md#changing-a-schedule), only an overdue run of the old
-   * declaration can precede the start.
+   * declaration can come before `startAt`.
    *
    * By default, the interval counts from when the group first stores it, and first runs one interval later. The schedule keeps that start
    * through restarts and pauses. It also keeps the start through a change without `startAt`, even if `everyMs` changes. Deleting the
@@ -36,8 +36,8 @@ export interface TimingOptions {
   /**
    * An occurrence counts as missed if it could not be enqueued within this many milliseconds. Default 60,000. The minimum is 1,000.
    *
-   * A declared schedule is down while none of its processes runs, and a stored one while the group has no leader. Afterwards, each
-   * occurrence of the last `graceMs` gets its own job.
+   * A schedule from `schedule()` enqueues nothing while no process that declares it is running, and a queue's stored schedule enqueues
+   * nothing while the group has no leader. Afterwards, each occurrence of the last `graceMs` gets its own job.
    */
   readonly graceMs?: number;
   /**
@@ -47,8 +47,9 @@ export interface TimingOptions {
    */
   readonly missed?: 'once' | 'skip';
   /**
-   * Decides how an occurrence is handled while an earlier run has not ended. That run may outlast the period or wait for a retry, or its
-   * queue may be paused or have no worker. Runs themselves overlap only if a handler outlives its lease or ignores its time limit.
+   * Decides how an occurrence is handled while an earlier run has not ended. That run may take longer than the time between two occurrences
+   * or wait for a retry, or its queue may be paused or have no worker. Runs themselves overlap only if a handler outlives its lease or
+   * ignores its time limit.
    *
    * - With `queue`, the default, the job waits in order, so all occurrences run after a long pause. A warning is logged when three runs
    *   have piled up, except while the schedule catches up.
@@ -76,8 +77,8 @@ export interface ScheduleOptions extends TimingOptions, JobOptions, Pick<WorkOpt
 /** The promise of `schedule`, which resolves when this process has stopped running the schedule. */
 export interface RunningSchedule extends Promise<void> {
   /**
-   * Resolves when the group holds this declaration, or a newer one. It rejects if the call fails or is stopped before that. `schedule` always
-   * sets it. It is optional so that a mock or a subclass can return a plain promise.
+   * Resolves when the group holds this declaration, or a newer one. It rejects if the call fails or is stopped before that. `schedule`
+   * always sets this property. The type makes it optional so that a mock or a subclass can return a plain promise.
    */
   readonly stored?: Promise<void>;
 }
@@ -91,7 +92,7 @@ export interface ScheduledRun {
 /** A run that has ended, or consecutive occurrences that got no job. */
 export interface RecentRun {
   readonly outcome: 'completed' | 'dead' | 'cancelled' | 'skipped';
-  /** The occurrence, or the first of the skipped ones. For a run that was requested by hand, it is the time of the request. */
+  /** The occurrence, or the first of the skipped ones. For a run that `runSchedule` or `runNow` has requested, it is the time of the request. */
   readonly scheduledAt: Date;
   /** When the run ended, or when the last of the occurrences was skipped. */
   readonly endedAt: Date;
@@ -109,7 +110,7 @@ export interface RecentRun {
 export interface ScheduleState extends Omit<Spec, 'overlap'>, Pick<TimingOptions, 'overlap'> {
   /** The next occurrence, or null if there is none. It is in the past while it is overdue, as when no process runs a declared schedule. */
   readonly nextAt: Date | null;
-  /** The last occurrence that was enqueued or skipped. Runs that were requested by hand do not count. */
+  /** The last occurrence that was enqueued or skipped, or null before the first. Runs from `runSchedule` or `runNow` do not count. */
   readonly lastAt: Date | null;
   /** The last ten outcomes, beginning with the one that ended last. */
   readonly runs: readonly RecentRun[];
@@ -139,7 +140,7 @@ export interface StoredScheduleEntry<V, Expression extends string | Interval = s
 /** A stored schedule. */
 export interface StoredScheduleInfo<V> extends ScheduleState {
   readonly id: string;
-  /** The data of each job. It is undefined if the queue's codec cannot decode it. */
+  /** The `value` of each job that the schedule puts. It is undefined if the queue's codec cannot decode it. */
   readonly value: V | undefined;
   /** True while the schedule is paused; `nextAt` is then null. */
   readonly paused?: boolean;

@@ -12,12 +12,13 @@ import type { FedQueue } from './stored-schedule-calls.ts';
 import { withCron } from './with-cron.ts';
 
 /**
- * The stored schedules of a queue. The group puts a job with a schedule's value at each occurrence, also while no process of the program
- * runs. The schedule's id is the `key` of its jobs. All calls need state machine version 5. Intervals and pauses need version 6.
+ * The stored schedules of a queue. The group puts a job with a schedule's value at each occurrence, even while no process that has set the
+ * schedule or works on the queue is running. The schedule's id is the `key` of its jobs. All calls need state machine version 5 or later.
+ * Intervals and pauses need version 6 or later.
  *
  * - The runs of one schedule do not overlap unless you raise the queue's `keyConcurrency`.
  * - The leader computes the occurrences with its own time zone data, and logs the warnings, each kind at most once a minute.
- * - Schedules that are due at one instant are fired in batches of up to 200, between other writes. With `missed: 'skip'`, `graceMs` must be
+ * - Schedules that are due at one instant are fired up to 200 at a time, between other writes. With `missed: 'skip'`, `graceMs` must be
  *   longer than it takes to fire them all, or the last ones are skipped.
  * - While memory is full, `pause` and `resume` work, and jobs are put within the [memory reserve](docs/reference/memory.md#the-reserve).
  *   When the reserve is used up, occurrences are delayed, and count as missed after `graceMs`.
@@ -32,7 +33,7 @@ export class StoredSchedules<V> {
   }
 
   /**
-   * Creates or replaces a schedule. `changed` is false if it was already stored like this. A paused schedule stays paused.
+   * Creates or replaces a schedule. `changed` is false if an identical schedule was already stored. A paused schedule stays paused.
    *
    * An id has up to 256 bytes, and a value up to 1 MiB. The queue's options apply as they do to `put`. A `get` followed by a `set` is not
    * atomic, so the last `set` wins.
@@ -50,7 +51,7 @@ export class StoredSchedules<V> {
     return withCron((cron) => cron.setSchedule(this.#queue, { id, expression, value }, options));
   }
 
-  /** Checks all schedules, and then sets them in order, in writes of up to 250. The call is not atomic, but is safe to repeat. */
+  /** Checks all schedules, and then sets them in order, with up to 250 schedules in each write. The call is not atomic, but is safe to repeat. */
   setAll(
     schedules: Iterable<StoredScheduleEntry<V, string | Interval>>,
     options: CallOptions = {},
@@ -75,8 +76,8 @@ export class StoredSchedules<V> {
   }
 
   /**
-   * Stops a schedule from putting jobs. Those that it has put stay. `changed` is false if it was already paused. {@link runNow} still
-   * works.
+   * Stops a schedule from putting jobs. The jobs that it has already put stay in the queue. `changed` is false if the schedule was already
+   * paused. {@link runNow} still works.
    *
    * @throws SmaltiError `REJECTED` if the schedule does not exist.
    */
@@ -85,8 +86,8 @@ export class StoredSchedules<V> {
   }
 
   /**
-   * Continues a paused schedule with its next occurrence in the future. Earlier ones get no job whatever `missed` is, and are not listed as
-   * skipped.
+   * Continues a paused schedule with its next occurrence in the future. Occurrences that have passed get no job whatever `missed` is, and
+   * are not listed as skipped.
    *
    * @throws SmaltiError `REJECTED` if the schedule does not exist.
    */

@@ -34,9 +34,9 @@ export interface RetryOptions extends CallOptions {
   /** Why the attempt failed. The reason is stored if the job moves to the dead-letter queue. */
   readonly reason?: string;
   /**
-   * The error of the attempt. It is stored if the job moves to the dead-letter queue, and supplies the reason if `reason` is not given.
-   * An `UnrecoverableError` moves the job to the dead-letter queue without further attempts. If the group has refused a call for lack
-   * of memory or of a quorum, the attempt is not counted.
+   * The error of the attempt. It is stored if the job moves to the dead-letter queue, and supplies the reason if `reason` is not given. An
+   * `UnrecoverableError` moves the job to the dead-letter queue without further attempts. If the error shows that the group has refused a
+   * call for lack of memory or of a quorum, the attempt is not counted.
    */
   readonly error?: unknown;
 }
@@ -50,17 +50,17 @@ const RETRY_OPTIONS: OptionNames<RetryOptions> = { ...CALL_OPTIONS, reason: true
 export class Job<V> {
   /** The job's id, which stays the same across attempts. It can serve as an idempotency key. */
   readonly id: string;
-  /** The number of this attempt, starting at 1. A run that a shutdown interrupted does not count. */
+  /** The number of this attempt, starting at 1. An attempt that a shutdown interrupted does not count. */
   readonly attempt: number;
   /** How many earlier attempts have failed. */
   readonly failures: number;
-  /** The job moves to the dead-letter queue when it has failed this often. This attempt is its last if `failures + 1` reaches that. */
+  /** The job moves to the dead-letter queue when it has failed this often. This attempt is its last if `failures + 1` reaches `maxAttempts`. */
   readonly maxAttempts: number;
   /** How many earlier attempts have lost their lease. */
   readonly lostLeases: number;
   /** The `key` with which the job was put. */
   readonly key: string | undefined;
-  /** The stored schedule that has put the job, and the time of the occurrence or of `runNow`. */
+  /** The id of the stored schedule that has put the job, and the time of the occurrence or of `runNow`; undefined for any other job. */
   readonly schedule: { readonly id: string; readonly scheduledAt: Date } | undefined;
   /**
    * A condition for a transaction: the transaction is applied only if no other worker has the job. `tx.done` adds this condition
@@ -92,7 +92,7 @@ export class Job<V> {
   }
 
   /**
-   * The job's data. It is decoded once for each attempt, and changes to it are not stored.
+   * The value with which the job was put. It is decoded once for each attempt, and changes to it are not stored.
    * @throws SmaltiError `ENCODING` if the queue's codec cannot decode it.
    */
   get value(): V {
@@ -106,7 +106,10 @@ export class Job<V> {
     return this.#createdAt;
   }
 
-  /** The errors of the last ten failed attempts, oldest first. An error is missing if memory was full, or the worker was of release 0.3.0. */
+  /**
+   * The errors of the last ten failed attempts, oldest first. An error is missing if memory was full, or if a worker of release 0.3.0 ran
+   * that attempt.
+   */
   get errors(): readonly FailedAttempt[] {
     this.#failedAttempts ??= toFailedAttempts(
       this.#lease.at.client,
@@ -123,22 +126,25 @@ export class Job<V> {
     return this.#traceContext;
   }
 
-  /** The run of the batch of which this job is a member. */
+  /** The [run](docs/reference/words.md#run) of the batch of which this job is a member; undefined if the job is in no batch. */
   get batch(): Batch | undefined {
     return asMemberHandle(this.#linkedBatch('batch'));
   }
 
-  /** The run of the batch for which this job has waited. It has the counts and the members' results. */
+  /**
+   * The run of the batch for which this job has waited; undefined if the job was put without `after`. Read the run's counts with
+   * `status()`, and its members' results with `members()`.
+   */
   get after(): Batch | undefined {
     return this.#linkedBatch('after');
   }
 
   /**
-   * Calls `run`, stores its result with the job, and returns that result as JSON restores it. A later attempt gets the stored result
-   * without calling `run`. A step runs at least once: if the worker crashes before the result is stored, the next attempt calls `run`
-   * again.
+   * Calls `run`, stores its result with the job, and returns that result after a round trip through JSON. A later attempt gets the stored
+   * result without calling `run`. A step runs at least once: if the worker crashes before the result is stored, the next attempt calls
+   * `run` again.
    *
-   * - Steps may run in parallel. They return in the same order in every attempt, so a `Promise.race` of steps keeps its winner.
+   * - Steps may run in parallel. Their promises resolve in the same order in every attempt, so a `Promise.race` of steps keeps its winner.
    * - A name has up to 256 bytes. An attempt can use each name once, but may reuse the name of a step that has thrown.
    * - Stored results survive `giveBack` and a requeue, and are deleted with their job.
    * - If a result cannot be stored, the job moves to the dead-letter queue, because every retry would repeat the step's effect.
@@ -182,7 +188,10 @@ export class Job<V> {
     return this.#lease.isEnded;
   }
 
-  /** True if another worker may have the job. Unlike `signal`, this is up to date right after synchronous work. */
+  /**
+   * True if another worker may have the job. This property reads the clock, so it is up to date even after the event loop was blocked, when
+   * `signal` may not have aborted yet.
+   */
   get lost(): boolean {
     return this.#lease.isLost;
   }
@@ -201,15 +210,15 @@ export class Job<V> {
    * Reports how far the job has come, as JSON of up to 16 KiB. Reports are best effort: while a report is being sent, only the newest of
    * the later reports is kept, and a report that the group does not store is dropped. The promise need not be awaited, and never rejects.
    *
-   * @throws SmaltiError `ENCODING` if the value is too large or is not JSON.
+   * @throws SmaltiError `ENCODING`, synchronously, if the value is too large or is not JSON.
    */
   progress(value: unknown): Promise<void> {
     return this.#lease.progress(value);
   }
 
   /**
-   * Fails this attempt. The job can be taken again after `delayMs`, by default at once; after its last attempt it moves to the dead-letter queue.
-   * It waits for running steps as {@link giveBack} does.
+   * Fails this attempt. The job can be taken again after `delayMs`, by default at once; after its last attempt it moves to the dead-letter
+   * queue. The call waits for running steps as {@link giveBack} does.
    *
    * @throws SmaltiError `REJECTED` if the lease is lost, or an error of the group.
    */
@@ -239,8 +248,8 @@ export class Job<V> {
   }
 
   /**
-   * Gives the job back as if it had not been taken, so the attempt is not counted. It can be taken again after `delayMs`, by default at once,
-   * and keeps its turn and its slot among the jobs of its key.
+   * Gives the job back as if it had not been taken, so the attempt is not counted. The job can be taken again after `delayMs`, by default
+   * at once. Meanwhile it keeps its place in the order of its `key`, and still counts against `keyConcurrency`.
    *
    * The call first [waits for running steps](docs/reference/jobs.md#ending-an-attempt-while-steps-run), for up to `leaseMs`.
    */

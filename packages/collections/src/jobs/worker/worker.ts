@@ -30,8 +30,8 @@ export interface WorkOptions extends QueueLimits {
   /** Stops the worker from taking more jobs. */
   readonly signal?: AbortSignal;
   /**
-   * How many jobs the worker runs at a time. Default 1. A job whose [step waits for memory](docs/reference/jobs.md#steps) does not count,
-   * so more handlers can be in progress while memory is full.
+   * The maximum number of jobs that the worker runs at a time. Default 1. A job whose [step waits for memory](docs/reference/jobs.md#steps)
+   * does not count, so more handlers can be in progress while memory is full.
    */
   readonly concurrency?: number;
   /**
@@ -50,9 +50,9 @@ export interface WorkOptions extends QueueLimits {
    * With `true`, an attempt fails before its handler runs if the job's value does not match the queue's `schema`. By default such a job
    * runs, and a warning is logged. `false` skips the check.
    *
-   * A job holds what the producer's schema has returned. If that schema transforms its input, pass a schema of the stored value here;
-   * `job.value` is then the output of the schema that you pass. Also pass a schema if the producer's schema accepts a `Date`, which JSON
-   * stores as text.
+   * A job's stored value is the output of the producer's schema. If that schema transforms its input, pass a schema of the stored value
+   * here; `job.value` is then the output of the schema that you pass. Also pass a schema if the producer's schema accepts a `Date`, which
+   * JSON stores as text.
    */
   readonly validate?: boolean | Schema<unknown>;
 }

@@ -69,7 +69,10 @@ export interface JobEventPage {
   readonly events: readonly JobEventView[];
 }
 
-/** How many attempts have ended in each way. A job's last failure counts as both `failed` and `dead`. */
+/**
+ * Counts a queue's completed jobs, its failed attempts, and the jobs that moved to its dead-letter queue. A job's last failure counts as
+ * both `failed` and `dead`. A job that dies without an attempt, for example because it missed `startBy`, counts only as `dead`.
+ */
 export interface QueueCounters {
   readonly completed: number;
   readonly failed: number;
