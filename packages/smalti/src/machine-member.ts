@@ -34,8 +34,8 @@ export class MachineMember<Command, Query, Result> implements AsyncDisposable {
   }
 
   /**
-   * Applies a command exactly once, and resolves with its result. Calls take effect in call order, and calls beyond the process's limit on
-   * pending calls wait instead of failing.
+   * Applies a command exactly once, and resolves with its result. Calls take effect in call order, and in a burst each call waits until the
+   * group has capacity for it.
    * @throws SmaltiError `REJECTED` if the state machine rejects the command. For any error, `outcome` says whether the command was applied.
    */
   async execute(command: Command, options: CallOptions = {}): Promise<Result> {

@@ -68,9 +68,9 @@ const CLOSE_TIMEOUT_MS = 5_000;
  *
  * These rules apply to all handles:
  *
- * - The calls of one process take effect in call order, and calls beyond the process's limit on pending calls wait instead of failing. The
- *   exceptions to call order are calls that read before they write (`update`, `compareExchange` and transactions), and writes with an
- *   asynchronous schema. Await those before a call that must follow them.
+ * - The calls of one process take effect in call order, and in a burst each call waits until the group has capacity for it. The exceptions
+ *   to call order are calls that read before they write (`update`, `compareExchange` and transactions), and writes with an asynchronous
+ *   schema. Await those before a call that must follow them.
  * - Methods such as `entries` and `values` return async iterators: use `for await` or `Array.fromAsync`. They throw if their `signal`
  *   aborts or the process closes. Leaving a loop, or calling `return()`, releases any iterator at once, also while it waits.
  * - An option that is `null` counts as not given, and a number may be a string such as `'5000'`. Durations are milliseconds, so `'5s'` is
