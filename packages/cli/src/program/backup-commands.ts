@@ -32,7 +32,7 @@ export function addBackupCommands(program: Command, run: RunBackupCommand): void
   );
   dump.option(
     '--from [source]',
-    'read a backup file, - (stdin) or an archive instead of a running cluster; without a value, the archive of --config',
+    'read a backup file, - (stdin) or an archive instead of a running cluster; without a value, read the archive that the --config file names',
   );
   addSelectorFlags(addDownloadFlags(dump));
   const verify = define(
@@ -42,7 +42,7 @@ export function addBackupCommands(program: Command, run: RunBackupCommand): void
   );
   addSelectorFlags(verify.option(...CONFIG_FLAG)).option(
     '--list',
-    'only list the checkpoints, the restorable ranges, and the flushes and large losses of an archive',
+    'only list the checkpoints, the restorable ranges, and the flushes (such as FLUSHALL) and large data losses that an archive records',
   );
   const restore = define(
     'restore',
@@ -67,7 +67,7 @@ export function addBackupCommands(program: Command, run: RunBackupCommand): void
       'the id of the old group, if the key it was bootstrapped with has been removed from the key file',
     )
     .option('--dry-run', 'only show what the directory holds and what may be lost')
-    .option('--yes <words>', 'confirmation phrase, for use in scripts');
+    .option('--yes <words>', 'the phrase that the prompt would ask for, for use in scripts');
   define(
     'forget',
     'Delete one history of a cluster from an archive. Without --yes, only shows what would be deleted.',
@@ -101,7 +101,10 @@ function addDownloadFlags(command: Command): Command {
 /** Adds the flags that select a state in an archive. */
 function addSelectorFlags(command: Command): Command {
   return command
-    .option('--cluster <id>', 'the cluster to read, if the archive has several (default: that of --config)')
+    .option(
+      '--cluster <id>',
+      'the cluster to read, if the archive has several (default: the one in --config)',
+    )
     .option(
       '--to <time|index>',
       "the state at this time, such as '2026-12-27 10:14:59Z' or a Unix time, or after this log index (default: the newest that the archive has)",
@@ -116,7 +119,7 @@ function addSelectorFlags(command: Command): Command {
     )
     .option(
       '--generation <name>',
-      'the archive generation to read the checkpoint from (default: the highest that has it)',
+      'the archive generation to read the checkpoint from (default: the highest generation that has the checkpoint)',
     )
     .option('--root <hash>', 'the root hash of the checkpoint, if the archive has two states at that index');
 }

@@ -79,10 +79,19 @@ export function build(args: readonly string[], output: Output, run: CommandHandl
   const start = program
     .command('start')
     .description('Run a local cluster, with one process per node, until Ctrl-C.')
-    .option('--nodes <count>', 'number of nodes (default: as many as the directory has, or 3)')
-    .option('--base-port <port>', 'Redis protocol on port+i, HTTP on port+1000+i (default: 7000)')
+    .option(
+      '--nodes <count>',
+      'number of nodes (default: as many as the directory has, or 3 for a new cluster)',
+    )
+    .option(
+      '--base-port <port>',
+      'node i (from 1) serves the Redis protocol on port+i, and HTTP on port+1000+i (default: 7000)',
+    )
     .option('--data <dir>', 'the directory for all data and logs (default: .smalti)')
-    .option('--fresh', 'start over: delete only what an earlier start created in the directory');
+    .option(
+      '--fresh',
+      'start over: first delete the files that an earlier smalti start created in the directory, and no others',
+    );
   addSettingFlags(start, START_SETTINGS).action((options: Flags) => run.start(toFlagNames(options)));
   addAdminCommands(program, (name, words, options) => run.admin(name, words, toFlagNames(options)));
   addBenchCommand(program, (options) => run.bench(toFlagNames(options)));

@@ -42,7 +42,7 @@ export function addAdminCommands(program: Command, run: RunAdminCommand): void {
   change(
     'init',
     '',
-    'Create the cluster of nodes started with --discover. Run it once, on any of those nodes.',
+    'Create a cluster from the nodes started with --discover. Run it once, on any of those nodes.',
   );
   change('transfer', ' [node]', 'Transfer leadership to the given voter, or to the most up-to-date one.');
   change(
@@ -71,7 +71,7 @@ export function addAdminCommands(program: Command, run: RunAdminCommand): void {
   list(
     'jobs',
     ' <queue> [id]',
-    'List the jobs of a queue, or show one job with its data and stack.',
+    'List the jobs of a queue, or show one job with its value and error stack.',
     DEFAULT_JOB_LIMIT,
   ).option('--state <state>', 'waiting, delayed, running, dead, completed or cancelled (default: waiting)');
   list('batches', ' [name]', 'List the batches of jobs with their progress, newest first, or show one.');
@@ -106,20 +106,20 @@ export function addAdminCommands(program: Command, run: RunAdminCommand): void {
     '--state <state>',
     'delete all jobs in this state: dead, delayed or waiting',
   );
-  const stored = ['--queue <queue>', 'the queue of the stored schedule whose id is the name'] as const;
+  const stored = ['--queue <queue>', 'the queue of a stored schedule; the name is then its id'] as const;
   change('run-schedule', ' <name>', 'Run a schedule now, in addition to its occurrences.').option(...stored);
   change('pause-schedule', ' <name>', 'Stop a stored schedule from adding jobs.').option(...stored);
-  change('resume-schedule', ' <name>', 'Continue a paused stored schedule, without catching up.').option(
+  change('resume-schedule', ' <name>', 'Resume a paused stored schedule, and skip missed runs.').option(
     ...stored,
   );
   change(
     'delete-schedule',
     ' <name>',
-    'Delete a stored schedule, or one that no process declares any more.',
+    'Delete a stored schedule, or a declared schedule that no process declares any more.',
   ).option(...stored);
   list('tasks', '', 'List the scheduled tasks of a service, with their attempts and last errors.').option(
     '--state <state>',
-    'failed lists only the tasks that get no further attempt',
+    'with the value failed, list only the tasks that get no further attempt',
   );
   change('retry-task', ' <key>', 'Run a failed task of a service again.');
   change('run-task', ' <key>', 'Run a task of a service now, instead of at its due time.');
@@ -129,7 +129,7 @@ export function addAdminCommands(program: Command, run: RunAdminCommand): void {
   list(
     'rows',
     ' [map]',
-    "List the rows of a service's map, or its maps, commands and queries.",
+    "List the rows of a service's map. Without a map, list the service's maps, commands and queries.",
     DEFAULT_ROW_LIMIT,
   )
     .option('--prefix <text>', 'list only the keys that start with this text')
@@ -138,7 +138,7 @@ export function addAdminCommands(program: Command, run: RunAdminCommand): void {
     change(
       kind,
       ' <name> [input]',
-      `Call any ${kind} of a service, without a caller. The input is JSON, or - for standard input.`,
+      `Call any ${kind} of a service; its handler gets null as the caller. The input is JSON, or - for standard input.`,
     );
 }
 
@@ -176,7 +176,11 @@ export function addBenchCommand(program: Command, run: (flags: Flags) => Promise
       'the Redis addresses of the same nodes, if they differ from those the nodes report, as with published container ports',
       repeatable(),
     )
-    .option('--connections <list>', 'concurrent clients; 1,50 measures both (default: 50)', repeatable())
+    .option(
+      '--connections <list>',
+      'concurrent clients; 1,50 measures with 1, then with 50 (default: 50)',
+      repeatable(),
+    )
     .option('--size <list>', 'value size in bytes (default: 100)', repeatable())
     .option(
       '--pipeline <list>',
@@ -201,7 +205,7 @@ export function addCopyCommands(
     const command = program
       .command(`${direction} <url>`)
       .description(
-        `Copy all keys with their TTLs ${directions[direction]}, such as redis://:password@host:6379. Resumes an interrupted copy.`,
+        `Copy all keys with their TTLs ${directions[direction]}. The URL names the Redis server, such as redis://:password@host:6379. Resumes an interrupted copy.`,
       );
     addConnectionFlags(command, '30s')
       .option(

@@ -27,7 +27,7 @@ export function addTicketCommand(program: Command, run: (flags: Flags) => Promis
     )
     .option(
       '--ticket-key-file <file>',
-      `file with a secret of the nodes, or a private key in PEM or JWK format (default: ${KEY_VARIABLE})`,
+      `file with a secret that the nodes have as a ticket key, or a private key in PEM or JWK format (default: ${KEY_VARIABLE})`,
     )
     .option('--subject <name>', 'the holder of the ticket, such as a user id')
     .option('--ttl <ms>', 'how long the ticket is valid, such as 1h or 30d (default: 15m)')

@@ -15,7 +15,7 @@ const NODE_METRICS = allMetrics.filter((metric) => !metric.isOfGroup);
 
 /**
  * Adapts an OpenTelemetry meter for a node that a program creates with `createNode`. The meter receives the same metrics as with
- * `openSmalti`, except those of the servers and their state machine. The metrics of a group carry its id in the attribute `group`.
+ * `openSmalti`, except those of the servers and their state machine. The metrics of a group carry the group's id in the attribute `group`.
  *
  * @param meter a `Meter` of `@opentelemetry/api`.
  *

@@ -23,7 +23,7 @@ export interface JoinedGroup {
 
 /** The options of a program's servers, and their logger. */
 export interface LoggedServers extends ServerOptions {
-  /** Receives the log of the servers. By default, warnings and errors go to stderr. */
+  /** Receives the log messages of the servers. By default, warnings and errors go to stderr. */
   readonly logger?: LoggerLike;
 }
 

@@ -2,13 +2,13 @@ import type { AnyStateMachine, StateMachine } from '@smalti/core';
 import type { KvMachine } from '@smalti/keyspace';
 import type { Group } from '@smalti/raft';
 
-/** A state machine that a node runs in place of the keyspace. The node's gateway uses the optional properties below. */
+/** A state machine that a node runs in place of the keyspace. The node consults the optional properties below before it sends a command. */
 export interface NodeMachine<Command, Query, Result> extends StateMachine<Command, Query, Result> {
   /** An estimate of the state's memory use, in bytes. Without an estimate, the node measures only its heap and its process memory. */
   readonly memory?: number;
   /** Returns the machine version that a command needs. The node holds the command back until that version is active. */
   versionFor?(command: Command): number;
-  /** Returns false if the command cannot enlarge the state. Only such commands are accepted while memory is full. */
+  /** Returns false if the command cannot enlarge the state. While memory is full, only commands for which it returns false are accepted. */
   grows?(command: Command): boolean;
 }
 
@@ -28,8 +28,8 @@ export interface MachineContext {
 }
 
 /**
- * A state machine that holds resources, such as a database. The signature and the versions must equal those of the opened machine, or the
- * start fails with `PLUGIN_MISMATCH`. They are declared here because the node needs them before it opens its directory, and
+ * Opens a state machine that holds resources, such as a database. The signature and the versions must equal those of the opened machine,
+ * or the start fails with `PLUGIN_MISMATCH`. They are declared here because the node needs them before it opens its directory, and
  * `smalti restore` never calls `open`.
  */
 export interface MachineOpener<Machine extends AnyStateMachine = AnyStateMachine> {
@@ -56,9 +56,9 @@ type EitherMachine<Command, Query, Result> =
  * The `machine` option for a hand-written state machine.
  *
  * A node calls the function once, before it locks its directory. `smalti start`, `restore` and `recover` also call it once, to read the
- * signature, and close the result. So a machine with files needs a {@link MachineOpener}, which only a node opens.
+ * signature, and close the machine that it returns. So a machine with files needs a {@link MachineOpener}, which only a node opens.
  *
- * The node calls the machine's `close` when it closes or fails to start, and unlocks the directory after `close` has finished.
+ * The node calls the machine's `close` when the node closes or fails to start, and unlocks the directory after `close` has finished.
  */
 export type HandWrittenMachine<Command, Query, Result> =
   | (() => EitherMachine<Command, Query, Result>)

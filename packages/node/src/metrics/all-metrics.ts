@@ -82,9 +82,11 @@ function stallSamples({ service, status }: Sources): Reading {
 
 const MEMBER_LABEL = { member: 'the id of the member' };
 const PROTOCOL_LABEL = { protocol: '`redis` or `http`' };
-const HANDLER_LABEL = { name: 'the declared name, or `(other)`' };
+const HANDLER_LABEL = { name: 'the name under which the service declares the handler, or `(other)`' };
 const QUEUE_LABEL = { queue: 'the name of the queue' };
-const QUEUE_OR_OTHER_LABEL = { queue: `the name of the queue, or \`${OTHER_QUEUES_LABEL}\`` };
+const QUEUE_OR_OTHER_LABEL = {
+  queue: `the name of the queue, or \`${OTHER_QUEUES_LABEL}\` for all queues beyond the first ${MAX_LABELLED_QUEUES} together`,
+};
 
 /** The only metric that needs an answer from the peers. */
 export const workersMetric: NumberMetric = gauge(
@@ -126,7 +128,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     statusGauge(
       'node.leading',
       '',
-      '1 while the node is the leader. A healthy cluster has exactly one.',
+      '1 while the node is the leader. A healthy cluster has exactly one leader.',
       ({ role }) => oneIf(role === 'leader'),
     ),
     gaugeOfGroup(
@@ -294,7 +296,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     counter(
       'scripts.stopped',
       '{script}',
-      'Lua scripts that this node stopped as leader, because they exceeded a limit. Its log has their hashes.',
+      'Lua scripts that this node stopped as leader, because they exceeded a limit. The node logs their hashes.',
       (from) => countsBy(from, 'scripts.stopped', 'limit', SCRIPT_LIMITS),
       { limit: '`time`, `work`, `size` or `memory`' },
     ),
@@ -334,7 +336,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     gauge(
       'memory.limit',
       'By',
-      'The memory limit. When a voter reaches it, the group refuses writes that grow the state.',
+      'The memory limit of this node. When a voter reaches its limit, the group refuses writes that grow the state.',
       ({ service }) => service.memory?.use.limit ?? null,
     ),
     counterOfGroup(
@@ -345,7 +347,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
         countsBy(from, 'checkpoints', 'outcome', ['agreed', 'disputed', 'abandoned', 'diverged', 'repaired']),
       {
         outcome:
-          "`agreed`; `disputed` or `abandoned`: no agreement; `diverged`: this node's state differs from the majority's; `repaired`",
+          "`agreed`; `disputed` or `abandoned`: no agreement; `diverged`: this node's state differs from the majority's; `repaired`: a diverged state was replaced with the majority's",
       },
     ),
     gaugeOfGroup(
@@ -360,7 +362,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     statusGauge(
       'checkpoint.divergence.alarm',
       '',
-      "1 after the node's state has diverged from the majority's, until an operator removes the saved state. Also 1 after a disputed checkpoint, until a later checkpoint is agreed.",
+      "1 after the node's state has diverged from the majority's, until an operator removes the copy that the node saved of its diverged state. Also 1 after a disputed checkpoint, until a later checkpoint is agreed.",
       ({ checkpoints }) => oneIf(checkpoints?.divergenceAlarm !== undefined),
     ),
     statusGauge(
@@ -405,7 +407,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     counter(
       'checkpoint.written',
       'By',
-      'Checkpoint chunks written to disk. Unchanged chunks are not written again.',
+      'Bytes of checkpoint chunks written to disk. Unchanged chunks are not written again.',
       (from) => from.told.total('chunks.written_bytes'),
     ),
     counter(
@@ -434,7 +436,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     gaugeOfGroup(
       'archive.age',
       's',
-      'The age of the last good backup: the archive has all writes older than this. Only the leader reports it.',
+      'The age of the last good backup: the archive has every write that is older than this age. Only the leader reports it.',
       ({ service }) => {
         const ageMs = service.archive?.status.ageMs ?? null;
         return ageMs === null ? null : ageMs / 1_000;
@@ -460,13 +462,13 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     counterOfGroup(
       'archive.sent',
       'By',
-      'Checkpoint chunks sent to the archive.',
+      'Bytes of checkpoint chunks sent to the archive.',
       ({ service }) => service.archive?.status.sentBytes ?? null,
     ),
     counterOfGroup(
       'archive.received',
       'By',
-      'Checkpoint chunks that catch-up sessions fetched from the archive instead of from peers.',
+      'Bytes of checkpoint chunks that catch-up sessions fetched from the archive instead of from peers.',
       ({ service }) => service.archive?.status.receivedBytes ?? null,
     ),
   ],
@@ -507,7 +509,8 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
           : null,
       {
         ...QUEUE_LABEL,
-        outcome: '`completed`; `failed`, for each failed attempt; `dead`, when the last attempt has failed',
+        outcome:
+          '`completed`; `failed`, for each failed attempt; `dead`, when a job moves to the dead-letter queue',
       },
     ),
     gauge(
@@ -536,7 +539,9 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
             schedule && secondsSince(schedule.next?.[0] ?? null, time - (scanWorkOnce(from)?.leadMs ?? 0)),
           Math.max,
         ),
-      { queue: `\`schedule:\` and the name of the schedule, or \`${OTHER_QUEUES_LABEL}\`` },
+      {
+        queue: `\`schedule:NAME\` for the schedule NAME, or \`${OTHER_QUEUES_LABEL}\` for the schedules beyond the first ${MAX_LABELLED_QUEUES} queues`,
+      },
     ),
     gauge(
       'lock.holders',
@@ -553,7 +558,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     gauge(
       'lock.wait',
       's',
-      'The longest current wait for one of those locks; 0 if no process waits.',
+      'The longest current wait for one of the locks that `smalti_lock_waiters` covers; 0 if no process waits.',
       (from) => {
         const work = scanWorkOnce(from);
         return work && Math.max(0, ...work.locks.map((lock) => secondsSince(lock.waitingSince, work.time)));
@@ -571,7 +576,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     counter(
       'service.calls',
       '{call}',
-      'Calls of the service. Each node counts the commands and the attempts of actions of the whole cluster, and its own queries.',
+      'Calls of the service. Each node counts the commands and action attempts of the whole cluster, but only the queries that ran on that node.',
       ofService(({ calls }) =>
         calls.flatMap(({ kind, name, outcomes }) =>
           Object.entries(outcomes).map(([outcome, value]) => ({ value, labels: { kind, name, outcome } })),
@@ -581,7 +586,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
         kind: '`command`, `query` or `action`',
         ...HANDLER_LABEL,
         outcome:
-          "`ok`; `rejected`, for any reason of a handler; or one of Smalti's reasons, such as `exception`",
+          "`ok`; `rejected`, whatever reason the handler gave; or a reason for which Smalti failed the call, such as `exception`",
       },
     ),
     gauge(
@@ -635,7 +640,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     counterOfGroup(
       'catchup.received',
       'By',
-      'Data fetched by catch-up sessions.',
+      'Bytes fetched by catch-up sessions.',
       ({ status }) => status?.sync?.totals.bytes ?? null,
     ),
   ],

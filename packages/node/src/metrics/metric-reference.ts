@@ -17,7 +17,9 @@ export function metricDescriptions(): Readonly<Record<string, readonly MetricDes
 }
 
 function describeMetric(metric: Metric): MetricDescription {
-  const labels = Object.entries(metric.labels ?? {}).map(([label, meaning]) => `\`${label}\`: ${meaning}.`);
+  const labels = Object.entries(metric.labels ?? {}).map(
+    ([label, meaning]) => `Label \`${label}\`: ${meaning}.`,
+  );
   const buckets = metric.kind === 'histogram' ? [`Buckets: ${metric.bounds.join(', ')}.`] : [];
   return {
     name: prometheusName(metric),

@@ -51,10 +51,10 @@ export const PLUGIN_KINDS = {
   /** Opens the store of the checkpoints. Default: `openChunks`. */
   checkpointStore: factoryKind<PluginFactory<CheckpointStoreContext, SnapshotStore>>('checkpointStore'),
   /**
-   * Opens the transport between nodes, or is a `memoryHub`. Default: `wsTransport`.
+   * A function that opens the transport between nodes, or a hub from `memoryHub`. Default: `wsTransport`.
    *
-   * All nodes need the same kind. A node with a TLS certificate refuses a transport that has no `renewCertificate` method, which may be
-   * `async`. If that method fails, the node logs a warning, and its client ports use the new certificate.
+   * All nodes need the same kind of transport. A node with a TLS certificate refuses a transport that has no `renewCertificate` method. The
+   * method may be `async`. If that method fails, the node logs a warning, and its client ports still switch to the new certificate.
    */
   transport: factoryKind<PluginFactory<TransportContext, Transport> | TransportHub>('transport'),
   /**
@@ -73,7 +73,7 @@ export const PLUGIN_KINDS = {
 export type PluginKindName = keyof typeof PLUGIN_KINDS;
 
 /**
- * The `plugins` option. A kind that is left out has its default.
+ * The `plugins` option. Each kind of plugin that is left out has its default.
  *
  * A state machine goes in the option `machine`. The field `plugins` of a node's `/status` lists the name and version of each plugin in
  * use, but `group.status()` lacks that field.

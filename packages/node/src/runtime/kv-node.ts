@@ -95,8 +95,8 @@ export interface Telemetry {
 }
 
 /**
- * A member of a group, with its optional servers. This is a whole node except for the process around it. It runs the keyspace, unless the
- * `machine` setting names another machine.
+ * A member of a group, with its optional servers. It is a whole node, but does not manage the process around it. It runs the
+ * keyspace, unless the `machine` setting names another machine.
  */
 export class KvNode<Machine extends AnyStateMachine = KvMachine> implements NodeService<Machine> {
   node: KvService['node'];
@@ -123,7 +123,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   earlierBackups: EarlierBackups | null = null;
   /** Resolves when the node stops because of a fatal error. It never resolves if the node is closed first. */
   failed: Promise<SmaltiError> = new Promise(() => {});
-  /** Resolves when the group has removed this node, which then serves nothing and can be closed. */
+  /** Resolves when the group has removed this node. The node then serves nothing and can be closed. */
   removed: Promise<SmaltiError> = new Promise(() => {});
   readonly plugins: NodePlugins;
   readonly #settings: AllSettings;
@@ -269,7 +269,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   /**
    * Leaves the group for good, and closes this node. If the node's voter role cannot be handed over to another member, the promise rejects
    * and the node keeps running.
-   * @param options its `drain` runs after that handover, while the node still serves clients.
+   * @param options `options.drain` is called after the voter role has been handed over, while the node still serves clients.
    */
   leave(options: LeaveOptions = {}): Promise<void> {
     return this.#shutdown.leave(options);

@@ -158,9 +158,9 @@ type Work<Answer> = () => Promise<Answer>;
 
 /** Records a span, with its outcome, for each command and query. */
 export interface KvTracer {
-  /** Traces a call of the program itself. The active span becomes the parent. */
+  /** Traces a call that the program makes itself, rather than one from a client. The active span becomes the parent. */
   ofProgram<Answer extends { readonly at: Cursor }>(operation: string, work: Work<Answer>): Promise<Answer>;
-  /** Traces an HTTP request with this `traceparent` header. A request without one belongs to no trace, and gets no span. */
+  /** Traces an HTTP request with this `traceparent` header. A request without that header belongs to no trace, and gets no span. */
   ofRequest<Answer extends { readonly at: Cursor }>(
     operation: string,
     header: string | undefined,

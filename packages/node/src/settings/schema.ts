@@ -130,8 +130,8 @@ export interface ServerLimits {
    */
   readonly maxClientBytes?: number;
   /**
-   * A node limits the connections, subscriptions, calls and time of all ticket holders together. This option is the percentage of each
-   * limit that the tickets of one subject may use. Default 50.
+   * A node limits the connections, subscriptions, calls and processing time of all ticket holders together. This option is the percentage
+   * of each such limit that the tickets of one subject may use. Default 50.
    */
   readonly ticketSharePercent?: number;
 }
@@ -151,10 +151,10 @@ export const SETTINGS = {
     flag: 'id',
     option: 'id',
     type: valueType(checks.peerId, 'name'),
-    help: 'The name of this node, such as n1. Without it, the node keeps the name in its data directory; a new node with discovery takes the host name.',
+    help: 'The name of this node, such as n1. Without it, the node uses the name that is stored in its data directory; a new node with discovery takes the host name.',
     optionHelp:
       'The permanent name of this process in the group: 1 to 64 characters of `A-Z a-z 0-9 . _ -`. It is derived from the address by ' +
-      'default. With `join` or `discover`, a process keeps the name in its data directory, so its address may change.',
+      'default. With `join` or `discover`, a process reuses the name that is stored in its data directory, so its address may change.',
   },
   data: {
     flag: 'data',
@@ -163,7 +163,7 @@ export const SETTINGS = {
     type: valueType(checks.path, 'dir'),
     help: 'The data directory. It is created if it is missing, and no other process may use it.',
     optionHelp:
-      'The data directory. It is created if it is missing, and no other process may use it. Omit it and `listen` to keep everything in memory.',
+      'The data directory. It is created if it is missing, and no other process may use it. Omit both `data` and `listen` to keep everything in memory.',
   },
   listen: {
     flag: 'listen',
@@ -194,7 +194,7 @@ export const SETTINGS = {
     default: [],
     help:
       'The addresses of the other processes of a new group, exactly as they appear in their `listen` or `advertise`. Processes that ' +
-      'name each other bootstrap the group together. Omit it for a group of one, and with `join`.',
+      'name each other bootstrap the group together. Omit `peers` for a group of one, or if you set `join`.',
   },
   join: {
     flag: 'join',
@@ -209,7 +209,7 @@ export const SETTINGS = {
     type: valueType(checks.discoveryTarget, 'target'),
     help:
       'Find the other nodes in DNS: dns:NAME:PORT for A and AAAA records, or dns:_SERVICE._tcp.NAME for SRV records. A new node joins ' +
-      'the cluster that it finds; smalti init creates the first one.',
+      'the cluster that it finds; smalti init creates the cluster if none exists yet.',
   },
   autoInit: {
     flag: 'auto-init',
@@ -223,15 +223,15 @@ export const SETTINGS = {
     flag: 'voters',
     option: 'voters',
     type: valueType(checks.voters, 'count', 'number'),
-    help: 'The odd number of voters that the group aims for. The group stores the initial value; change it later with smalti voters.',
+    help: 'The odd number of voters that the group aims for. The group stores the initial value, so use smalti voters, not this setting, to change it later.',
   },
   ephemeral: {
     flag: 'ephemeral',
     option: 'ephemeral',
     type: booleanType,
     help:
-      'The data directory does not outlive this process. The node leaves the group when it stops. If it crashes, the group soon ' +
-      'replaces and removes it. The node reports ready only when it is safe to stop another node.',
+      'Declares that the data directory does not outlive this process. The node leaves the group when it stops. If the node crashes, the ' +
+      'group soon replaces and removes it. The node reports ready only when it is safe to stop another node.',
   },
   bootstrap: {
     flag: 'bootstrap',
@@ -250,8 +250,8 @@ export const SETTINGS = {
     secret: true,
     type: { check: checks.textOrBytes, ts: 'string | Uint8Array | undefined' },
     help:
-      'The group key: a random secret of 16 bytes or more, the same for all members. The content of a key file ' +
-      'works too, with several keys and comments.',
+      'The group key: a random secret of 16 bytes or more, the same for all members. You can also pass the content of ' +
+      'a key file, which may have several keys and comments.',
   },
   cluster: {
     flag: 'cluster',
@@ -265,7 +265,7 @@ export const SETTINGS = {
     option: 'group',
     type: valueType(checks.groupId, 'id'),
     default: null,
-    help: 'The group id, needed once the key that the group was bootstrapped with has been removed. The id is `group` in the status.',
+    help: 'The group id, needed once the key that the group was bootstrapped with is no longer among the keys of this node. The id is `group` in the status.',
   },
   network: {
     flag: 'network',
@@ -278,7 +278,7 @@ export const SETTINGS = {
     option: 'preference',
     type: valueType(checks.preference, 'what', 'Preference'),
     default: 'normal',
-    help: 'One of normal, reluctant (leads only if no other node can) and observer (reads and writes, but never votes).',
+    help: 'One of normal, reluctant (leads only if no other node can) and observer (serves reads and writes, but never votes).',
   },
   policy: {
     flag: 'policy',
@@ -290,13 +290,13 @@ export const SETTINGS = {
     flag: 'max-voters',
     type: valueType(checks.voters, 'count'),
     defaultText: '5',
-    help: 'The autopilot promotes learners up to this odd number of voters.',
+    help: 'The autopilot policy promotes learners up to this odd number of voters, unless --voters or smalti voters has set the number.',
   },
   promoteAfterMs: {
     flag: 'promote-after',
     type: durationType(DAY_MS),
     defaultText: '2000',
-    help: 'How long a learner must keep up before it becomes a voter, such as 2s.',
+    help: 'How long a learner must keep up with the leader before it becomes a voter, such as 2s.',
   },
   replaceAfterMs: {
     flag: 'replace-after',
@@ -348,7 +348,7 @@ export const SETTINGS = {
     server: true,
     type: booleanType,
     default: false,
-    help: 'Without a password, serve only clients on this machine.',
+    help: 'If the node has no password, serve only clients on the same host.',
   },
   allowedOrigins: {
     flag: 'allowed-origins',
@@ -356,7 +356,7 @@ export const SETTINGS = {
     server: true,
     type: valueType(checks.origins, 'origins', 'string | readonly string[]'),
     default: [],
-    help: 'Let pages from these origins connect as clients and call a service, such as https://app.example.com or capacitor://localhost. Separate several with commas.',
+    help: 'Let web pages from these origins, such as https://app.example.com or capacitor://localhost, connect as clients and call a service. Separate several origins with commas.',
   },
   ticketKey: {
     variable: 'SMALTI_TICKET_KEY',
@@ -378,14 +378,14 @@ export const SETTINGS = {
     option: 'ticketJwksUrl',
     server: true,
     type: valueType(checks.keySetUrl, 'url'),
-    help: 'Accept tickets that are signed with a key of the JWK set at this https URL, which an identity provider publishes. It needs a ticket issuer, and a ticket audience or client id.',
+    help: 'Accept tickets that are signed with a key of the JWK set at this https URL, which an identity provider publishes. You must also set the ticket issuer, and the ticket audience or the ticket client id.',
   },
   ticketIssuer: {
     flag: 'ticket-issuer',
     option: 'ticketIssuer',
     server: true,
     type: valueType(checks.text, 'name'),
-    help: 'Accept only tickets whose claim iss is exactly this text. With a JWKS URL, this applies only to the keys of that URL.',
+    help: 'Accept only tickets whose iss claim is exactly this text. If a JWKS URL is set, this rule applies only to tickets that are signed with a key from that URL.',
   },
   ticketAudience: {
     flag: 'ticket-audience',
@@ -399,20 +399,20 @@ export const SETTINGS = {
     option: 'ticketClientId',
     server: true,
     type: valueType(checks.text, 'id'),
-    help: "Also accept the ticket issuer's tokens that have no audience, as with Amazon Cognito. Such a token must have this text as its client_id, and access as its token_use.",
+    help: "Also accept the ticket issuer's tokens that have no audience, as with Amazon Cognito. In such a token, the client_id claim must be this text, and the token_use claim must be the word access.",
   },
   requireJoinTicket: {
     flag: 'require-join-ticket',
     option: 'requireJoinTicket',
     type: booleanType,
-    help: 'Add a process to the group only if its ticket has a join grant for its node id. The leader checks this, so set it on all nodes.',
+    help: 'Add a process to the group only if its ticket has a join grant for its node id. The leader checks the ticket, and any voter may become the leader, so set this on all nodes.',
   },
   joinTicket: {
     variable: 'SMALTI_JOIN_TICKET',
     option: 'joinTicket',
     secret: true,
     type: { check: checks.text, ts: 'string | undefined' },
-    help: 'The ticket with which this node asks to join a group that requires one. A member does not need it again.',
+    help: 'The ticket with which this node asks to join a group that requires one. Once the node is a member, it no longer needs the ticket.',
   },
   adminToken: {
     variable: 'SMALTI_TOKEN',
@@ -420,13 +420,13 @@ export const SETTINGS = {
     server: true,
     secret: true,
     type: { check: checks.text, ts: 'string | undefined' },
-    help: 'The token for membership changes and backups over HTTP: 16 or more characters without spaces. Without a token, these requests are refused.',
+    help: 'The token for admin requests over HTTP, such as membership changes and backups: 16 or more characters without spaces. A node without a token refuses the requests that need one.',
   },
   adminTokenFile: {
     flag: 'admin-token-file',
     type: fileType,
     default: null,
-    help: 'A file with the token for membership changes and backups over HTTP. It takes precedence over SMALTI_TOKEN.',
+    help: 'A file with the token for admin requests over HTTP, such as membership changes and backups. It takes precedence over SMALTI_TOKEN.',
   },
   tlsCertFile: {
     flag: 'tls-cert-file',
@@ -435,7 +435,7 @@ export const SETTINGS = {
     server: true,
     type: fileType,
     default: null,
-    help: 'The certificate and its chain, in PEM. If it is set, all ports use TLS. The file is reloaded when it changes.',
+    help: 'The file with the certificate and its chain, in PEM. If it is set, all ports use TLS. The file is reloaded when it changes.',
   },
   tlsKeyFile: {
     flag: 'tls-key-file',
@@ -444,7 +444,7 @@ export const SETTINGS = {
     server: true,
     type: fileType,
     default: null,
-    help: 'The private key of the certificate, without a passphrase.',
+    help: 'The file with the private key of the certificate, without a passphrase.',
   },
   tlsOptional: {
     flag: 'tls-optional',
@@ -460,7 +460,7 @@ export const SETTINGS = {
     type: valueType(checks.size(32 * MIB, 2 ** 44, 'MiB'), 'MiB'),
     optionType: valueType(checks.size(32 * MIB, 2 ** 53), 'bytes', 'number'),
     default: null,
-    defaultText: 'derived from the heap and the container, which also cap it',
+    defaultText: 'derived from the limits of the heap and the container, which also cap a value that you set',
     help: 'The memory limit, such as 2G; a bare number is MiB. At the limit, writes that need more memory are refused.',
     optionHelp:
       'The memory limit of this process, in bytes. At the limit, writes that need more memory are refused.',
@@ -471,7 +471,7 @@ export const SETTINGS = {
     type: valueType(checks.eventFlags, 'flags'),
     default: '',
     defaultText: 'none',
-    help: "Keyspace notifications for this node's subscribers, in Redis's flags, such as KEA. CONFIG SET overrides it on all nodes.",
+    help: "The keyspace notifications that this node's subscribers receive, given as Redis's flags, such as KEA. CONFIG SET overrides this setting on all nodes.",
   },
   sentinelNames: {
     flag: 'sentinel-names',
@@ -479,7 +479,7 @@ export const SETTINGS = {
     type: valueType(checks.sentinelNames, 'names', 'string | readonly string[]'),
     default: ['mymaster'],
     defaultText: 'mymaster',
-    help: 'The master names that this node lists for Redis Sentinel clients. Separate several with commas, and give all nodes the same.',
+    help: 'The master names that this node lists for Redis Sentinel clients. Separate several with commas, and give all nodes the same names.',
   },
   sync: {
     flag: 'sync',
@@ -498,7 +498,7 @@ export const SETTINGS = {
     option: 'archive',
     type: valueType(checks.archiveLocation, 'location'),
     help:
-      'Back up checkpoints and the log to this directory or s3://bucket/prefix, from which new nodes also fetch the state. S3 credentials come from ' +
+      'Back up checkpoints and the log to this directory or s3://bucket/prefix. New nodes also fetch the state from there. S3 credentials come from ' +
       'the AWS_* variables.',
   },
   archiveEveryMs: {
@@ -513,7 +513,7 @@ export const SETTINGS = {
     option: 'archiveGenerations',
     type: valueType(countCheck(1_000), 'count', 'number'),
     defaultText: '2',
-    help: 'How many of the newest generations the archive keeps. Each is a full copy with its increments. Without this setting, the archive also keeps the generations of the last 24 hours; setting it to 1 or 2 turns that off.',
+    help: 'How many of the newest generations the archive keeps. A generation is one full backup and the incremental ones that build on it. The archive also keeps the generations of the last 24 hours, unless you explicitly set this to 1 or 2.',
   },
   archiveDays: {
     flag: 'archive-days',
@@ -527,7 +527,7 @@ export const SETTINGS = {
     option: 'archiveLayout',
     type: valueType(checks.archiveLayout, 'layout', "'auto' | '2'"),
     defaultText: 'auto',
-    help: 'With 2, the group switches to layout 2 of the archive even if another cluster uses the same location. Releases up to 0.6.0 then refuse to restore from that location.',
+    help: "With the value 2, the group switches to layout 2 of the archive's objects even if another cluster uses the same location. Releases up to 0.6.0 then refuse to restore from that location.",
   },
   scriptTimeLimitMs: {
     flag: 'script-time-limit',
@@ -540,21 +540,21 @@ export const SETTINGS = {
     flag: 'require-checked-input',
     option: 'requireCheckedInput',
     type: booleanType,
-    help: "Refuse a client's call of a defined machine if this node cannot check it with its schema, as with some calls of clients up to release 0.5.0. By default such a call passes with a warning.",
+    help: "Refuse a client's call of a machine from defineMachine if this node cannot check the input against the call's schema, as with some calls of clients up to release 0.5.0. By default the node runs such a call, and logs a warning.",
   },
   clientQueryTimeoutMs: {
     flag: 'client-query-timeout',
     option: 'clientQueryTimeoutMs',
     type: valueType(checks.duration(0, DAY_MS), 'ms', 'number | string'),
-    defaultText: '2000 for a defined machine, and 0 for a hand-written one',
-    help: "How long a client's query of a custom state machine may run, such as 500ms; 0 means no limit. The node does nothing else meanwhile. A service ignores this, and limits a query like a command.",
+    defaultText: '2000 for a machine from defineMachine, and 0 for a hand-written one',
+    help: "How long a client's query of a custom state machine may run, such as 500ms; 0 means no limit. The node does nothing else meanwhile. A service ignores this setting: its queries have the same time limit as its commands.",
   },
   actionDrainTimeoutMs: {
     flag: 'action-drain-timeout',
     option: 'actionDrainTimeoutMs',
     type: valueType(checks.duration(0, DAY_MS), 'ms', 'number | string'),
     defaultText: '4000',
-    help: 'How long the leader of a service waits for its running actions before it stops or hands over, such as 20s. Give the process five seconds more to stop.',
+    help: 'How long the leader of a service waits for its running actions before it stops or transfers leadership, such as 20s. A supervisor should wait five seconds longer than this before it kills the process.',
   },
   timing: {
     fileKey: 'timing',
@@ -610,14 +610,14 @@ export const SETTINGS = {
       ts: "boolean | Section<'paging'>",
     },
     defaultText: 'false',
-    help: 'Makes a custom state machine read its checkpoint on demand, so that the state may exceed memory. Give `true`, or the limits `cacheBytes` and `overlayBytes` of `PagingOptions`.',
+    help: 'Makes a custom state machine read its checkpoint on demand, so that the state may exceed memory. Give `true`, or an object with the limits `cacheBytes` and `overlayBytes` of `PagingOptions`.',
   },
   machine: {
     fileKey: 'machine',
     option: 'machine',
     type: { check: checkMachineSetting, ts: 'MachineFactory | MachineOpener' },
     defaultText: 'the built-in keyspace',
-    help: 'A custom state machine: the result of `defineService` or `defineMachine`, a function that returns a new `StateMachine`, or an object whose `open` does.',
+    help: 'A custom state machine: the result of `defineService` or `defineMachine`, a function that returns a new `StateMachine`, or an object whose `open` method returns one.',
   },
   plugins: {
     fileKey: 'plugins',
@@ -637,7 +637,7 @@ export const SETTINGS = {
     // `toLogger` validates the value.
     type: { check: (value) => value, ts: 'LoggerLike' },
     defaultText: 'warnings and errors on stderr',
-    help: 'Receives the log: `console`, pino, winston, or any object with some of their methods.',
+    help: 'Receives the log messages: `console`, pino, winston, or any object with some of their methods.',
   },
   meter: {
     option: 'meter',
@@ -666,7 +666,7 @@ export const SETTINGS = {
   config: {
     flag: 'config',
     type: fileType,
-    help: 'A JSON file or a JavaScript module with the names of these flags as keys, and with timing, limits, checkpoints and plugins. Flags and variables override it.',
+    help: 'A JSON file or a JavaScript module whose keys are the names of these flags, and the sections timing, limits, checkpoints and plugins. Flags and environment variables override the file.',
   },
 } as const satisfies Record<string, Setting>;
 

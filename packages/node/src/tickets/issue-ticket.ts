@@ -16,7 +16,7 @@ export const ticketTtl = checks.duration(1_000, 3_650 * 86_400_000);
 
 /** The options of `issueTicket`. */
 export interface IssueTicketOptions {
-  /** A secret that the nodes have as their ticket key, or a private key in PEM or JWK format. Of several keys, the first one signs. */
+  /** A secret that the nodes have as their ticket key, or a private key in PEM or JWK format. If it holds several keys, the first one signs. */
   readonly key: string | Uint8Array | undefined;
   /** Identifies the holder, such as a user id. */
   readonly subject: string;

@@ -50,7 +50,7 @@ export const HTTP_ERROR_CATALOGUE: Readonly<Record<HttpErrorCode, HttpErrorDescr
     meaning:
       'A browser request from an untrusted origin or host name tried to change something, or to connect as a client.',
     advice:
-      'Send the admin token, or put the nodes behind a proxy with its own host name. For a client or a call of a service, add its origin to `--allowed-origins`.',
+      'Send the admin token, or put the nodes behind a proxy with its own host name. For a client or a call of a service, add the origin of the web page to `--allowed-origins`.',
   },
   TLS_REQUIRED: {
     meaning: 'The port accepts only TLS connections.',
@@ -73,5 +73,5 @@ export const HTTP_ERROR_CATALOGUE: Readonly<Record<HttpErrorCode, HttpErrorDescr
     advice:
       'Delete keys, let workers drain the queues, or give all nodes more memory. The message names the node.',
   },
-  INTERNAL: { meaning: 'The server has a bug.', advice: 'Its log has the details.' },
+  INTERNAL: { meaning: 'The server has a bug.', advice: 'The server logs the details.' },
 };

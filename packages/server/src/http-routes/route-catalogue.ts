@@ -25,7 +25,7 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
     answer:
       '200 with the value and its [ETag](#conditional-requests), 404 `KEY_NOT_FOUND`, or 409 `WRONG_TYPE` ' +
       "for a collection. Reads are linearizable. `?consistency=weak` reads this node's possibly stale state, " +
-      'and `?maxAge=MS` does so if that state is known to be at most `MS` old.',
+      'and `?maxAge=MS` does so only if that state is known to be at most `MS` milliseconds old.',
   },
   {
     method: 'PUT',
@@ -50,7 +50,8 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
     method: 'POST',
     path: '/queries/{name}',
     needs: 'password',
-    answer: 'The same for a query. It is linearizable, and takes `?consistency` and `?maxAge` as a key does.',
+    answer:
+      '200 with the result of a query of a service. It is linearizable, and takes `?consistency` and `?maxAge` as `GET /kv/{key}` does.',
   },
   {
     method: 'POST',
@@ -80,8 +81,8 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
     answer:
       'The status of the node, with a digest of its state. The digest scans the whole state, so pass ' +
       '`?digest=none` when polling. `?digest=INDEX` waits up to `&timeout=MS` for that index and returns ' +
-      'the digest there, which is the same on all nodes, or 410 `INDEX_PASSED` if the node is already past ' +
-      "it. `?backups=true` adds the state of the cluster's backups, on any node.",
+      'the digest at that index, which is the same on all nodes, or 410 `INDEX_PASSED` if the node has already ' +
+      "applied a later entry. `?backups=true` adds the state of the cluster's backups, on any node.",
   },
   {
     method: 'GET',
@@ -121,7 +122,7 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
     path: '/batches',
     needs: 'password',
     answer:
-      'A page of the batches with their progress, newest first, up to `?limit=N` (default 20, at most 100). `?batch=NAME` returns only the newest run of that name, or the one in `&run=RUN`.',
+      'A page of the batches with their progress, newest first, up to `?limit=N` (default 20, at most 100). `?batch=NAME` returns only the newest [run](words.md#run) of that batch, or the run that `&run=RUN` names.',
   },
   {
     method: 'GET',

@@ -82,7 +82,7 @@ function notOpenError({ waitsForDirectory }: NodeService): HttpError {
 interface NodeFacts {
   /** The process id. */
   readonly pid: number;
-  /** The version of the program. */
+  /** The version of Smalti that this node runs. */
   readonly version: string;
   /** The `name` and `signature` of the state machine. */
   readonly machine: { readonly name: string; readonly signature: string };
@@ -91,11 +91,11 @@ interface NodeFacts {
   /** The address at which this node serves the Redis protocol; empty if it does not. */
   readonly resp: string;
   /**
-   * True while the node leads or follows a leader, once it has applied the previously committed entries. `/readyz` then answers 200,
-   * unless `stall` or `unsafe` is set.
+   * True while the node leads or follows a leader, once it has applied the entries that were committed when it began to do so.
+   * `/readyz` then answers 200, unless `stall` or `unsafe` is set.
    */
   readonly online: boolean;
-  /** The ports that accept remote clients without a password; null for none. */
+  /** A warning that names the ports that accept remote clients without a password; null if there are no such ports. */
   readonly exposed: string | null;
   /** This node's memory: `used` and `limit` in bytes. `full` lists the voters that are out of memory, which causes writes to be refused. */
   readonly memory: (MemoryUse & { readonly full: readonly string[] }) | null;
@@ -105,7 +105,10 @@ interface NodeFacts {
   readonly tls: NonNullable<NodeService['tls']> | null;
   /** The [state of this node's archive](#the-archive-of-one-node). It is null if the node has no archive. */
   readonly archive: NonNullable<NodeService['archive']>['status'] | null;
-  /** The [backups](#backups) of the whole cluster; null if no node has an archive. Only with `?backups=true`, because the node asks its peers. */
+  /**
+   * The [backups](#backups) of the whole cluster; null if no node has an archive. The field is present only with `?backups=true`, because the
+   * node must ask its peers for it.
+   */
   readonly backups?: BackupReport | null;
   /** The `kind`, `name` and `version` of each plugin that this node uses. */
   readonly plugins: readonly PluginStatus[];
@@ -119,7 +122,10 @@ interface NodeFacts {
    * record. A service records the difference only if it has an archive or a repeating task.
    */
   readonly calendarLeadMs: number | null;
-  /** `sha256` of the whole state at `index`, which is the same on all nodes. */
+  /**
+   * The hash (`sha256`) of the whole state at the log index `index`. All nodes have the same hash at the same index. It is null with
+   * `?digest=none`, and by default on a node with paging.
+   */
   readonly digest: Digest | null;
 }
 

@@ -43,7 +43,7 @@ export const PROMISES = {
     subject: 'Data',
     text: 'A [watch](../guides/watches.md) yields every change in order, also when it is resumed.',
     conditions:
-      "A watcher that falls behind gets the whole content instead. A vec's changes can be merged. Resume from a `position`.",
+      "A watcher that falls behind gets the collection's whole content instead of the missed changes. Several changes of a vec can arrive as one event. A resumed watch must start from the `position` of an event.",
   },
   'topics-keep-order': {
     subject: 'Data',
@@ -53,20 +53,20 @@ export const PROMISES = {
   },
   'backups-restore': {
     subject: 'Data',
-    text: 'The [archive](../operating/backup.md) receives every acknowledged write, and each listed point restores to the state at its index or time, in its own history.',
+    text: 'The [archive](../operating/backup.md) receives every acknowledged write, and each point that the archive lists restores to the state at that index or time, in the [history](words.md#history) to which the point belongs.',
     conditions:
-      "The newest 10 seconds, plus one upload, may be missing. Store outages can leave gaps. A time that the cluster's clock showed twice is refused, and one that it jumped over gets a warning. Copied data directories have [limits](../internals/archive.md#limits), and [layout 1](../internals/archive-layout-1.md#limits) has more.",
+      "The writes of the last 10 seconds, plus the duration of one upload, may be missing. Outages of the object store can leave gaps. A restore to a time that the cluster's clock showed twice is refused, and a restore to a time that the clock jumped over gets a warning. Copied data directories have [limits](../internals/archive.md#limits), and [layout 1](../internals/archive-layout-1.md#limits) has more limits.",
   },
   'majority-makes-progress': {
     subject: 'Availability',
     text: 'A connected majority of the voters commits writes, whatever happens to the other members.',
     conditions:
-      'Writes wait during an election, usually for less than two seconds. A member whose own link to the leader is cut is offline, even if it reaches a majority. Without a majority, writes and linearizable reads fail; stale reads still work. One voter whose [memory is full](memory.md) makes the group refuse writes that need more.',
+      'Writes wait during an election, usually for less than two seconds. A member whose own link to the leader is cut is offline, even if it reaches a majority. Without a majority, writes and linearizable reads fail; stale reads still work. One voter whose [memory is full](memory.md) makes the group refuse writes that need more memory.',
   },
   'members-recover': {
     subject: 'Availability',
     text: 'After the faults end, every member catches up, and every client is served.',
-    conditions: 'You restart crashed processes, and [replace](../operating/members.md) lost machines.',
+    conditions: 'You must restart crashed processes, and [replace](../operating/members.md) lost machines.',
   },
   'no-unexpected-error': {
     subject: 'Availability',
@@ -75,24 +75,24 @@ export const PROMISES = {
   },
   'calls-succeed': {
     subject: 'Availability',
-    text: 'Without a fault, no call fails, even beside bursts and graceful restarts.',
+    text: 'Without a fault, no call fails, even during bursts of calls and graceful restarts.',
     conditions:
       'A restart can fail a read with `OVERTAKEN`. Calls can time out behind a burst, behind a call that awaits an upgrade, or when many processes contend for one key.',
   },
   'durable-members-vote': {
     subject: 'Availability',
-    text: 'A durable member gets a vote before an ephemeral one.',
+    text: 'A durable member is made a voter in preference to an ephemeral one.',
     conditions: 'The membership policy is the default one.',
   },
   'close-ends': {
     subject: 'Availability',
-    text: '`close()` ends, with or without a majority.',
+    text: '`close()` finishes, with or without a majority.',
     conditions:
-      'Without a majority it can take [about four seconds longer](../api/smalti.md#closeoptionstimeoutms) than its `timeoutMs`. A member that is ephemeral or hands over its vote can wait [up to a minute](members.md#scaling-down) more.',
+      'Without a majority it can take [about four seconds longer](../api/smalti.md#closeoptionstimeoutms) than its `timeoutMs`. A member that is ephemeral or hands over its voter role can wait [up to a minute](members.md#scaling-down) more.',
   },
   'close-drains': {
     subject: 'Availability',
-    text: '`close()` waits for the work under locks and jobs, and releases no lock or job while its work runs.',
+    text: '`close()` waits for the functions that run under locks and for job handlers, and releases no lock or job while its function or handler runs.',
     conditions: 'It waits for `timeoutMs` at most.',
   },
   'nothing-is-left': {
@@ -108,15 +108,15 @@ export const PROMISES = {
   },
   'fencing-tokens-increase': {
     subject: 'Locks',
-    text: "Each holder's fencing token is greater than all before.",
+    text: "Each holder's fencing token is greater than the tokens of all earlier holders of that lock.",
     conditions:
-      "Fencing needs a lock with one permit. After a restore, the clocks must be correct, and the old cluster's [group time](words.md#group-time) must not have been ahead of them.",
+      "Fencing needs a lock with one permit. After a restore, the clocks must be correct, and the old cluster's [group time](words.md#group-time) must not have been ahead of those clocks.",
   },
   'leases-last': {
     subject: 'Locks',
     text: 'A wrong wall clock does not shorten a lease.',
     conditions:
-      'A holder relies on nine tenths of the TTL. Locks that Redis clients build from expiring keys can end early.',
+      'A holder treats its lease as valid for only nine tenths of the TTL. Locks that Redis clients build from expiring keys can end early.',
   },
   'leases-are-kept': {
     subject: 'Locks',
@@ -136,9 +136,9 @@ export const PROMISES = {
   },
   'jobs-run': {
     subject: 'Jobs',
-    text: 'An acknowledged [job](../guides/jobs.md) runs until it completes, and a refused one never runs.',
+    text: 'An acknowledged [job](../guides/jobs.md) runs until it completes, and a job whose put was refused never runs.',
     conditions:
-      'A job can run more than once. It is dead once it has used up `attempts` or `maxLostLeases`, or after an `UnrecoverableError`. `cancel`, `drain` and `destroy` also end it.',
+      'A job can run more than once. It is dead once it has used up `attempts` or `maxLostLeases`, or after an `UnrecoverableError`. `cancel`, `drain` and `destroy` also end a job.',
   },
   'one-job-holder': {
     subject: 'Jobs',
@@ -162,7 +162,7 @@ export const PROMISES = {
   },
   'jobs-keep-limits': {
     subject: 'Jobs',
-    text: 'The jobs of a [key](../guides/jobs.md#order-and-rate-limits) keep their order, keys take turns, and `rateLimit` is not exceeded.',
+    text: 'The jobs of a [key](../guides/jobs.md#order-and-rate-limits) keep their order, the jobs of different keys take turns, and `rateLimit` is not exceeded.',
     conditions: 'Order needs a `keyConcurrency` of 1.',
   },
   'queue-concurrency-holds': {
@@ -173,7 +173,7 @@ export const PROMISES = {
   'keys-keep-their-rate': {
     subject: 'Jobs',
     text: 'At most `limit` jobs of a key start within any window of `keyRateLimit`.',
-    conditions: "A changed rate applies from the key's next start.",
+    conditions: "A changed rate applies from the next start of one of the key's jobs.",
   },
   'jobs-keep-options': {
     subject: 'Jobs',
@@ -188,13 +188,14 @@ export const PROMISES = {
   },
   'refreshes-never-overlap': {
     subject: 'Jobs',
-    text: 'The next job of a `dedupKey` waits until the started one has ended.',
+    text: 'The next job of a `dedupKey` waits until the job of that key that has already started has ended.',
     conditions: 'The jobs have no `afterMs`.',
   },
   'jobs-run-at-their-date': {
     subject: 'Jobs',
     text: 'A job runs at its `runAt`, even if the clocks were once wrong.',
-    conditions: "The voters' clocks are right from just before the put, and do not jump ahead afterwards.",
+    conditions:
+      "The voters' clocks must be right from just before the put onwards, and must not jump ahead after it.",
   },
   'postponing-is-free': {
     subject: 'Jobs',
@@ -203,13 +204,14 @@ export const PROMISES = {
   },
   'timed-pauses-hold': {
     subject: 'Jobs',
-    text: 'No job starts during `pause({ forMs })`, and a shorter pause does not end it.',
+    text: 'No job starts during `pause({ forMs })`, and a later, shorter pause does not end the longer one early.',
     conditions: "`resume()` ends a pause, and a forward jump of the voters' clocks shortens it.",
   },
   'cancelled-jobs-stop': {
     subject: 'Jobs',
     text: 'The `signal` of a cancelled job aborts, and the job does not run again.',
-    conditions: 'Pass `{ running: true }` to `cancel`. If the handler still returns, the job has completed.',
+    conditions:
+      'Pass `{ running: true }` to `cancel`. If the handler returns despite the abort, the job counts as completed.',
   },
   'drains-empty-queues': {
     subject: 'Jobs',
@@ -219,17 +221,17 @@ export const PROMISES = {
   'destroyed-queues-are-gone': {
     subject: 'Jobs',
     text: '`destroy()` removes all jobs of a queue, and ends their leases.',
-    conditions: "A running job's `signal` aborts at its next renewal.",
+    conditions: "A running job's `signal` aborts at the next renewal of its lease.",
   },
   'dead-jobs-are-trimmed': {
     subject: 'Jobs',
     text: 'The dead jobs beyond the limits of `keepDead` are deleted.',
-    conditions: 'Without `keepDead`, all are retained.',
+    conditions: 'Without `keepDead`, all dead jobs are retained.',
   },
   'jobs-keep-errors': {
     subject: 'Jobs',
     text: 'A job has the errors of its earlier attempts.',
-    conditions: 'It keeps the last ten. Full memory can leave some out.',
+    conditions: 'A job keeps its last ten errors. While memory is full, some errors may not be stored.',
   },
   'counts-are-true': {
     subject: 'Jobs',
@@ -238,7 +240,7 @@ export const PROMISES = {
   },
   'held-jobs-wait': {
     subject: 'Jobs',
-    text: 'A held job starts only after a moment at which all members of its batch had finished, and none had failed.',
+    text: 'A [held](words.md#batch) job starts only after a moment at which all members of the batch that it waits for had finished, and none had failed.',
     conditions: "`onBatchFailure: 'run'` allows failed members.",
   },
   'jobs-are-released-once': {
@@ -248,24 +250,25 @@ export const PROMISES = {
   },
   'held-jobs-move-on': {
     subject: 'Jobs',
-    text: 'A held job is released or dies, however its members end.',
-    conditions: 'Cycles of batches wait forever.',
+    text: 'A held job is released or dies, however the members of the batch that it waits for end.',
+    conditions: 'Batches that wait for each other in a cycle wait forever.',
   },
   'batches-are-counted': {
     subject: 'Jobs',
     text: 'A batch counts each of its jobs once, and its results are those of its jobs.',
     conditions:
-      'A run is deleted an hour after its last job. A run from `batch.open()` is kept for `keepMs` instead, until a held job has stopped waiting for it or it is cancelled. A stored result is dropped only if no job refers to its run.',
+      'A [run](words.md#run) is deleted an hour after the last live or dead job has stopped referring to it. A run from `batch.open()` is kept for `keepMs` instead, until a held job has stopped waiting for the run or the run is cancelled. A stored result is dropped only if no job refers to its run.',
   },
   'cancelled-runs-stop': {
     subject: 'Jobs',
     text: 'A cancelled run of a batch gains no member.',
-    conditions: 'Machine version 7 is active. A put by name starts a new run.',
+    conditions:
+      'Machine version 7 must be active. A put that gives only the name of the batch starts a new run.',
   },
   'steps-are-kept': {
     subject: 'Jobs',
-    text: 'An attempt that starts after a step was recorded does not run it.',
-    conditions: 'A crash before the record repeats the step.',
+    text: 'An attempt that starts after the result of a step was recorded does not run that step again.',
+    conditions: 'If the worker crashes before the result is recorded, the step runs again.',
   },
   'steps-are-ordered': {
     subject: 'Jobs',
@@ -288,7 +291,7 @@ export const PROMISES = {
     subject: 'Schedules',
     text: 'Each occurrence of a [schedule](../guides/schedules.md) becomes exactly one job.',
     conditions:
-      "The job can be enqueued within `graceMs`, and `overlap` is `'queue'`. Occurrences may repeat if the voters' clocks are set back by more than three hours.",
+      "It must be possible to enqueue the job within `graceMs` of the occurrence, and `overlap` must be `'queue'`. Occurrences may repeat if the voters' clocks are set back by more than three hours.",
   },
   'intervals-do-not-drift': {
     subject: 'Schedules',
@@ -304,36 +307,37 @@ export const PROMISES = {
     subject: 'Schedules',
     text: "A schedule runs on time once the voters' clocks are right.",
     conditions:
-      'A schedule that has run ahead by up to three hours first pauses until the clocks pass its last run.',
+      "If a schedule's last run lies up to three hours ahead of the corrected clocks, the schedule first pauses until the clocks pass that time.",
   },
   'full-memory-drains': {
     subject: 'Full memory',
     text: 'While memory is full, jobs whose transactions free memory still complete.',
     conditions:
-      'The handler writes only in a transaction with `tx.done(job)`. Unless its writes are [much smaller than the job](memory.md), the reserve must have room for them.',
+      'The handler writes only in a transaction with `tx.done(job)`. Unless those writes are [much smaller than the job](memory.md), the [memory reserve](memory.md#the-reserve) must have room for them.',
   },
   'refusals-cost-no-attempt': {
     subject: 'Full memory',
     text: 'A refusal for lack of memory or of a quorum costs a job no attempt.',
     conditions:
-      'The handler throws that error, or one that has it as a cause. An outage that outlasts the lease counts as a lost lease.',
+      'The handler must throw the error of the refusal, or an error that has it as a cause. An outage that outlasts the lease counts as a lost lease.',
   },
   'reserve-is-bounded': {
     subject: 'Full memory',
-    text: 'While memory is full, the state grows by no more than the reserve allows.',
+    text: 'While memory is full, the state grows by no more than the [memory reserve](memory.md#the-reserve) allows.',
     conditions:
-      'All kinds of writes together can add 1¾ times the reserve, plus what other nodes have in flight.',
+      'All kinds of writes together can add up to 1¾ times the reserve, plus what other nodes have in flight.',
   },
   'clients-move-on': {
     subject: 'Clients and tickets',
     text: 'A [client](../guides/client.md) leaves a node that stops, is silent or has no leader.',
     conditions:
-      'One of its addresses leads to a working node. A client with a single address dials that address again, because it may be a load balancer.',
+      "At least one of the client's addresses must lead to a working node. A client with a single address dials that address again, because it may be a load balancer.",
   },
   'clients-keep-trying': {
     subject: 'Clients and tickets',
     text: 'A client gives up only when the nodes have refused every attempt.',
-    conditions: '[The time](client.md#when-a-client-gives-up) depends on the refusal.',
+    conditions:
+      '[How long it keeps trying](client.md#when-a-client-gives-up) depends on the kind of refusal.',
   },
   'tickets-expire': {
     subject: 'Clients and tickets',
@@ -347,15 +351,15 @@ export const PROMISES = {
   },
   'one-run-takes-effect': {
     subject: 'Services',
-    text: 'One run of a handler takes effect for each successful call, and the caller gets the result of that run. The run sees all earlier writes. Random numbers, later edits and damaged chunks change no committed outcome.',
+    text: 'One run of a handler takes effect for each successful call, and the caller gets the result of that run. The run sees all earlier writes. Random numbers, later changes to the code and damaged chunks change no committed outcome.',
     conditions:
       'A handler can run again after a leader change, so it must have no effects outside the state. After a switch from `defineMachine`, you must not edit a handler while a log still holds calls from before the switch.',
   },
   'failed-calls-store-nothing': {
     subject: 'Services',
-    text: "A rejection, an exception, an endless loop, invalid input or too large a write fails only its call, and undoes that call's writes and tasks. The caller learns of the failure once it is committed.",
+    text: "A rejection, an exception, an endless loop, invalid input or too large a write fails only its call, and undoes that call's writes and tasks. The caller learns of the failure once the failure is committed.",
     conditions:
-      "An endless loop also fails that caller's calls of the handler [for 10 seconds](services.md#limits).",
+      "An endless loop also fails that caller's further calls of the same handler [for 10 seconds](services.md#limits).",
   },
   'slow-calls-take-turns': {
     subject: 'Services',
@@ -365,20 +369,20 @@ export const PROMISES = {
   },
   'callers-are-verified': {
     subject: 'Services',
-    text: "A client's `caller` comes from its ticket. A client cannot send writes, or call an internal command, an action, or a name that its ticket does not grant. A ticket holder never gets the text of an exception.",
+    text: "A client's `caller` comes from its ticket. A client cannot send raw writes in place of a command, or call an internal command, an action, or a name that its ticket does not grant. A ticket holder never gets the text of an exception.",
     conditions: 'Members are trusted, and may name any caller.',
   },
   'scheduled-commands-run-once': {
     subject: 'Services',
     text: 'A scheduled command takes effect exactly once and never early, unless it is cancelled or replaced.',
     conditions:
-      'Delays count in group time, which jumps ahead if the clocks do. A failed task waits for `scheduled.retry`.',
+      'Delays count in group time, which jumps ahead if the clocks do. A failed task does not run again until `scheduled.retry` is called.',
   },
   'actions-run': {
     subject: 'Services',
     text: 'A scheduled action runs at least once and never early, unless it is cancelled or replaced. It is repeated with backoff, under the same `id`, until it succeeds.',
     conditions:
-      'Attempts can overlap. After `maxAttempts`, which include those lost with a leader, the task waits for `scheduled.retry`.',
+      'Attempts can overlap. After `maxAttempts` attempts, including those lost with a leader, the task does not run again until `scheduled.retry` is called.',
   },
   'actions-call': {
     subject: 'Services',
@@ -388,9 +392,9 @@ export const PROMISES = {
   },
   'repeating-tasks-recur': {
     subject: 'Services',
-    text: 'A repeating task keeps running after failures, failovers and edits. No occurrence becomes a task twice, or early.',
+    text: 'A repeating task keeps running after failures, failovers and changes to the code. No occurrence becomes a task twice, or early.',
     conditions:
-      'The leader must have the declaration. Occurrences can repeat after the clocks were set back by more than three hours.',
+      "The leader's code must declare the repeating task. Occurrences can repeat after the clocks were set back by more than three hours.",
   },
   'live-queries-follow': {
     subject: 'Services',

@@ -31,7 +31,7 @@ export const CLUSTER_ROUTES: readonly AdminRoute[] = [
     path: '/admin/members',
     answer:
       'Adds a node as a learner: `{"id", "incarnation"?, "address"?, "preference"?}`. Omitted fields default ' +
-      'to what this node knows about it.',
+      'to what the receiving node knows about the new one.',
     async handle(context, service) {
       const group = requireGroup(service);
       const member = await readNewMember(context, group.status());
@@ -92,7 +92,7 @@ export const CLUSTER_ROUTES: readonly AdminRoute[] = [
     method: 'POST',
     path: '/admin/init',
     answer:
-      'Permits the discovered nodes to create a cluster. `created` is false if this node already belonged to one. `warning` is set if the archive has backups of another cluster, or could not be checked.',
+      'Permits the discovered nodes to create a cluster. `created` is false if this node already belonged to a cluster. `warning` is set if the archive has backups of another cluster, or could not be checked.',
     async handle(context, service) {
       const group = requireGroup(service);
       const created = group.status().cluster === null;
@@ -137,7 +137,8 @@ export const CLUSTER_ROUTES: readonly AdminRoute[] = [
   {
     method: 'POST',
     path: '/admin/checkpoint',
-    answer: 'Takes a checkpoint now. The response has `checkpoint`, with its `marker` and `bytes`.',
+    answer:
+      'Takes a checkpoint now. The response has `checkpoint`, with its log index (`marker`) and its size (`bytes`).',
     async handle(context, service) {
       const taken = await takeCheckpoint(context, service);
       return context.json({ ...(await membersView(requireGroup(service))), checkpoint: taken });

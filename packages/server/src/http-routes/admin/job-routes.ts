@@ -54,7 +54,7 @@ const ROUTE_DEFINITIONS: readonly JobRoute[] = [
   {
     path: '/admin/queues/pause-for',
     answer:
-      'Pauses `?queue=NAME` for `&for=DURATION`, such as `15m`. `changed` is 0 if it is already paused for longer.',
+      'Pauses `?queue=NAME` for `&for=DURATION`, such as `15m`. `changed` is 0 if the queue is already paused for longer.',
     prepare(context, service) {
       const [name, pauseMs] = [parseName(context, 'queue'), parsePauseMs(context)];
       const unchanged = { queueConcurrency: null, keyRate: null, keepDead: null };
@@ -72,7 +72,7 @@ const ROUTE_DEFINITIONS: readonly JobRoute[] = [
   {
     path: '/admin/queues/drain',
     answer:
-      'Deletes the waiting and delayed jobs of `?queue=NAME`. `changed` counts them, and `done` is false if the timeout came first.',
+      'Deletes the waiting and delayed jobs of `?queue=NAME`. `changed` counts the changed jobs, and `done` is false if the request timed out before it had handled all jobs.',
     prepare(context, service) {
       const name = parseName(context, 'queue');
       const [changes, shouldStop] = [
@@ -102,7 +102,7 @@ const ROUTE_DEFINITIONS: readonly JobRoute[] = [
   {
     path: '/admin/jobs/retry',
     answer:
-      'Makes dead or delayed jobs of `?queue=NAME` ready: those in `&id=ID,ID`, or all in `&state=STATE`. A job that waits for a batch is skipped. `changed` counts them, and `done` is false if the timeout came first.',
+      'Makes dead or delayed jobs of `?queue=NAME` ready: those in `&id=ID,ID`, or all in `&state=STATE`. A job that waits for a batch is skipped. `changed` counts the changed jobs, and `done` is false if the request timed out before it had handled all jobs.',
     prepare: (context, service) => planJobChange(context, service, 'retry'),
   },
   {
@@ -137,7 +137,8 @@ const ROUTE_DEFINITIONS: readonly JobRoute[] = [
   },
   {
     path: '/admin/stored-schedules/resume',
-    answer: 'Continues the stored schedule `?queue=NAME&schedule=ID`, without making up for the pause.',
+    answer:
+      'Continues the stored schedule `?queue=NAME&schedule=ID`, and adds no jobs for the occurrences during the pause.',
     prepare: (context, service) => planSchedulePause(context, service, false),
   },
   {

@@ -38,7 +38,7 @@ export const SERVICE_ROUTES: readonly AdminRoute[] = [
     'commands',
     'Runs [any declared command](#rows-and-calls-for-operators), also an internal one.',
   ),
-  callRoute('query', 'queries', 'The same for a query.'),
+  callRoute('query', 'queries', 'Runs any declared query.'),
 ];
 
 async function sendRows(context: Context<HttpEnv>, service: NodeService): Promise<Response> {

@@ -13,13 +13,13 @@ const MAX_READ_OCCURRENCES = 100;
 export const TASK_ROUTES: readonly AdminRoute[] = [
   keyRoute(
     'retry',
-    'Runs the failed task `?key=KEY` of a service again. `/tasks` has the `encodedKey` to use.',
+    'Runs the failed task `?key=KEY` of a service again. `KEY` is the `encodedKey` that `/tasks` lists.',
   ),
   keyRoute(
     'run',
-    'Makes the task `?key=KEY` due now. Responds with 409 while the task runs, or tasks are held.',
+    'Makes the task `?key=KEY` due now. Responds with 409 while the task is running, or while all tasks are on hold.',
   ),
-  keyRoute('cancel', 'Deletes the task `?key=KEY`, or skips that occurrence of a repeating task.'),
+  keyRoute('cancel', 'Deletes the task `?key=KEY`, or skips it if it is an occurrence of a repeating task.'),
   holdRoute('hold', 'Keeps all tasks from starting. `warnings` names the members that may ignore the hold.'),
   holdRoute('release', 'Ends the hold, so that overdue tasks start.'),
 ];

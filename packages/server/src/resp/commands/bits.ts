@@ -6,7 +6,7 @@ import { shapeRenderer, submit } from '../execution/writes.ts';
 import { NESTED, ONLY_ELEMENT } from '../protocol/shapes.ts';
 
 const bitmapSpec = { group: 'bitmap', since: 4, keys: [1, 1, 1] } as const;
-const WRITE_COPIES_NOTE = 'The value has at most 64 MiB, and a write copies it.';
+const WRITE_COPIES_NOTE = 'The value is limited to 64 MiB, and each write copies the whole value.';
 
 /** The commands that treat a string as an array of bits. */
 export const bitCommands: readonly RespCommand[] = [

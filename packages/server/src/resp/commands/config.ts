@@ -66,7 +66,7 @@ export const configCommand: RespCommand = {
   group: 'server',
   summary: 'Returns the settings that Redis clients commonly read, and resets the statistics.',
   differs:
-    'Supports `GET`, `RESETSTAT`, and `SET` of `maxmemory`, `slowlog-log-slower-than` and `slowlog-max-len`, which apply to this node until it restarts. `SET notify-keyspace-events` applies to all nodes, and survives restarts.',
+    'Supports `GET`, `RESETSTAT`, and `SET` of `maxmemory`, `slowlog-log-slower-than` and `slowlog-max-len`, whose new values apply only to this node, until it restarts. `SET notify-keyspace-events` applies to all nodes, and survives restarts.',
   inTransaction: 'after',
   isStep: (words) => words[1]?.toLowerCase() === 'set' && words.some(isReplicated),
   hasSubcommands: true,

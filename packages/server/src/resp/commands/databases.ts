@@ -26,7 +26,7 @@ export const databaseCommands: readonly RespCommand[] = [
     group: 'connection',
     summary: 'Selects a database, from 0 to 15.',
     differs:
-      'Databases other than 0 need machine version 4. If it is refused, the connection ends, so that later commands do not reach the wrong database.',
+      'Databases other than 0 need machine version 4. If `SELECT` is refused, the connection is closed, so that later commands do not reach the wrong database.',
     inTransaction: 'twice',
     run: select,
   },

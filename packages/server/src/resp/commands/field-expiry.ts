@@ -23,7 +23,7 @@ export const fieldExpiryCommands: readonly RespCommand[] = [
       flags: ['write', 'fast'],
       summary: `Sets the time to live of fields in ${unit}.`,
       differs:
-        'As in Redis 7.4, except that invalid arguments are reported before a wrong type, and that no `hexpired` event follows.',
+        'As in Redis 7.4, except that invalid arguments are reported before a wrong type, and that no `hexpired` event is published when a field expires.',
       run: withArgs((call, args) => expire(call, args, unit, 'in')),
     },
     {

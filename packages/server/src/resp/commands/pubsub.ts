@@ -100,7 +100,7 @@ export const pubsubCommands: readonly RespCommand[] = [
     arity: -2,
     flags: ['pubsub', 'noscript', 'loading', 'stale'],
     summary: 'Lists channels, and counts subscribers.',
-    differs: 'It covers all connected nodes.',
+    differs: 'The reply covers this node and all nodes that are connected to it.',
     inTransaction: 'after',
     hasSubcommands: true,
     run: (call) =>

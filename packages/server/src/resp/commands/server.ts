@@ -62,7 +62,7 @@ export function serverCommands(table: () => CommandTable): readonly RespCommand[
       flags: ['noscript'],
       summary: 'Returns how many replicas have the earlier writes of this connection.',
       differs:
-        'Never waits: every write is on a majority before its reply. Returns the size of a majority minus one.',
+        'Never waits: every write is on a majority before its reply. Returns the number of voters that make a majority, minus one.',
       run: withArgs(runWait),
     },
     {
@@ -73,7 +73,7 @@ export function serverCommands(table: () => CommandTable): readonly RespCommand[
       summary:
         'Returns whether this node, and how many replicas, have the earlier writes of this connection on disk.',
       differs:
-        'Never waits, like `WAIT`: every write is also on the disk of this node before its reply. Ephemeral nodes do not count.',
+        'Never waits, like `WAIT`: every write is also on the disk of this node before its reply. The reply does not count ephemeral nodes.',
       run: withArgs(runWaitAof),
     },
     {

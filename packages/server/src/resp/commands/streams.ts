@@ -19,7 +19,7 @@ export const streamCommands: readonly RespCommand[] = [
     arity: -5,
     flags: ['write', 'denyoom', 'fast'],
     summary: 'Appends an entry to a stream, and returns its ID.',
-    differs: 'Generated IDs come from calendar time.',
+    differs: 'Generated IDs come from [calendar time](words.md#calendar-time).',
     run: withArgs(addEntry),
   },
   {
@@ -28,7 +28,8 @@ export const streamCommands: readonly RespCommand[] = [
     arity: -4,
     flags: ['write'],
     summary: 'Removes the oldest entries.',
-    differs: 'With `~`, it removes a multiple of 100 entries, or all of them.',
+    differs:
+      'With `~`, the number of removed entries is a multiple of 100, unless the whole stream is emptied.',
     run: withArgs((call, args) => {
       const key = args.next();
       const { trim } = parseTrim(args, false);

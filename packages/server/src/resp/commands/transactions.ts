@@ -34,7 +34,7 @@ export const transactionCommands = (table: () => ReadonlyMap<string, RespCommand
     since: 2,
     summary: 'Begins a transaction: commands up to EXEC are queued.',
     differs:
-      'If it is refused, the connection is closed, so that the commands that follow do not run outside a transaction.',
+      'If `MULTI` is refused, the connection is closed, so that the commands that follow do not run outside a transaction.',
     run({ connection }) {
       if (connection.transaction.open) return failure('ERR MULTI calls can not be nested');
       connection.transaction.begin();
