@@ -27,16 +27,16 @@ const ADVICE_BY_CODE: Readonly<Record<string, string>> = {
 };
 
 /**
- * Returns a checkpoint archive that keeps each object in a file under `directory`, which is created by the first put. For a group of
- * several machines, use a network file system that all nodes mount. The archive's `warnings` report a directory that would be lost with
- * the machine, or with the node's `dataDirectory`. Calls fail while a volume that the archive has used is unmounted.
+ * Returns a checkpoint archive that keeps each object in a file under `directory`, which is created by the first put. For a group of several
+ * machines, use a network file system that all nodes mount. The archive's `warnings` report it if losing this machine, or the volume of the
+ * node's `dataDirectory`, would also lose `directory`. Calls fail while a volume that the archive has used is unmounted.
  */
 export function directoryArchive(
   directory: string,
   {
     dataDirectory,
   }: {
-    /** The node's data directory, so that the archive can warn if both would be lost together. */
+    /** The node's data directory, so that the archive can warn if it would be lost together with that directory. */
     readonly dataDirectory?: string | undefined;
   } = {},
 ): CheckpointArchive {

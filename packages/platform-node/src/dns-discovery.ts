@@ -24,7 +24,7 @@ interface DnsTarget {
  *
  * - `dns:app.internal:9001` finds the A and AAAA records of a name, and adds the port.
  * - `dns:_smalti._tcp.app.internal`, without a port, finds SRV records.
- * - `dns://10.0.0.2:53/app.internal:9001` asks that server instead of the system's.
+ * - `dns://10.0.0.2:53/app.internal:9001` asks the DNS server at `10.0.0.2:53` instead of the system's.
  *
  * Without a server, a short name is completed with the system's search domains, unless it ends with a dot.
  *

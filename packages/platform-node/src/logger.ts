@@ -72,7 +72,7 @@ export interface MessageFirstLogger {
   with?(fields: LogFields): LoggerLike;
 }
 
-/** What a `logger` option accepts: `console`, pino, winston, bunyan, a `Logger`, or an object with some of their methods. */
+/** The values that a `logger` option accepts: `console`, pino, winston, bunyan, a `Logger`, or an object with some of their methods. */
 export type LoggerLike =
   | Logger
   | MessageFirstLogger

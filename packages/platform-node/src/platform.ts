@@ -65,8 +65,8 @@ export interface NodePlatformOptions {
   /** Receives metrics. By default they are discarded. */
   readonly meter?: Meter;
   /**
-   * The share of the event loop that background work (taking checkpoints and serving lagging peers) gets while the process is busy. This
-   * work also uses any idle time. Above 0 and at most 1. Default 0.25.
+   * The share of the event loop that background work (taking checkpoints and serving lagging peers) gets while the process is busy. This work
+   * also uses any idle time. The share must be above 0 and at most 1. Default 0.25.
    */
   readonly backgroundShare?: number;
 }

@@ -7,8 +7,8 @@ import { inModuleScope } from './module-scope.ts';
 const MAX_ROUNDS = 8;
 
 /**
- * Schedules work on the Node.js event loop. End-of-turn work runs after the poll phase, so one event loop turn includes all available
- * socket input. If end-of-turn work schedules more such work, the new work runs straight afterwards. The number of these rounds is
+ * Schedules work on the Node.js event loop. End-of-turn work runs after the poll phase, so one event loop turn includes all available socket
+ * input. If end-of-turn work schedules more such work, the new work runs straight afterwards. The number of such rounds in one turn is
  * limited, so that I/O is never starved. Work runs outside the async context of the request that has scheduled it.
  */
 export class NodeScheduler implements Scheduler {

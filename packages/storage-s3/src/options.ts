@@ -16,11 +16,11 @@ export interface S3ArchiveOptions {
   readonly url: string;
   /** The URL of a server other than AWS, without the bucket. Default: `AWS_ENDPOINT_URL_S3`, `AWS_ENDPOINT_URL`, or else AWS. */
   readonly endpoint?: string | undefined;
-  /** Default: `AWS_REGION`, `AWS_DEFAULT_REGION`, or else `us-east-1`. */
+  /** The region of the bucket. Default: `AWS_REGION`, `AWS_DEFAULT_REGION`, or else `us-east-1`. */
   readonly region?: string | undefined;
   /**
-   * Whether the bucket's name goes into the host name (`virtual`) or into the path. Default: `path` with an endpoint, and for a name that
-   * the certificate of AWS does not cover; otherwise `virtual`.
+   * Whether the bucket's name goes into the host name (`virtual`) or into the path. Default: `path` if an endpoint is set, or if the TLS
+   * certificate of AWS does not cover the bucket's name, as when it has a dot; otherwise `virtual`.
    */
   readonly addressing?: 'path' | 'virtual' | undefined;
   /**
@@ -33,13 +33,13 @@ export interface S3ArchiveOptions {
    * `AWS_SECRET_ACCESS_KEY` and `AWS_SESSION_TOKEN`.
    */
   readonly credentials?: S3Credentials | (() => Promise<S3Credentials>) | undefined;
-  /** The server-side encryption that each upload requests. Default: `aws:kms` with `sseKmsKeyId`, or else the bucket's default. */
+  /** The server-side encryption that each upload requests. Default: `aws:kms` if `sseKmsKeyId` is set, or else the bucket's default. */
   readonly sse?: 'AES256' | 'aws:kms' | 'aws:kms:dsse' | undefined;
   /** The id, ARN or alias of the KMS key. Default: the key that AWS manages for S3. */
   readonly sseKmsKeyId?: string | undefined;
   /** The maximum number of keys in one page of a listing, from 1 to 1,000. Default: 1,000. */
   readonly pageKeys?: number | undefined;
-  /** The variables that provide the defaults. Default: `process.env`. */
+  /** The environment variables from which the other options take their defaults. Default: `process.env`. */
   readonly environment?: Readonly<Record<string, string | undefined>> | undefined;
 }
 

@@ -23,8 +23,8 @@ export function s3Archive(options: S3ArchiveOptions): CheckpointArchive {
 }
 
 /**
- * Works like `s3Archive`, and also loads the package that `auth: 'role'` needs, so that a missing package fails the start of a program
- * instead of its first backup.
+ * Works like `s3Archive`, and also loads the package that `auth: 'role'` needs, so that a missing package causes an error when the program
+ * starts, not at its first backup.
  *
  * @throws SmaltiError `BAD_OPTION`.
  */

@@ -26,13 +26,13 @@ const MAX_LABELS_READ = 3;
 /** The body of an object whose key holds all its facts. Some stores treat an empty object as a folder. */
 export const PLACEHOLDER_BODY: Uint8Array = Uint8Array.of(0);
 
-/** The data from which a cluster was restored or recovered. */
+/** Identifies the cluster and the log index from which a new cluster was restored or recovered. */
 export interface ClusterOrigin {
-  /** The cluster that wrote the data. */
+  /** The id of the old cluster. */
   readonly cluster: ClusterId;
-  /** The index of the last entry that was taken over. */
+  /** The index of the old cluster's last entry that the new cluster's state includes. */
   readonly index: number;
-  /** The name of the archived history, or null if the data had none. */
+  /** The name of the archived history to which the old cluster's state belonged, or null if it belonged to none. */
   readonly history: string | null;
 }
 

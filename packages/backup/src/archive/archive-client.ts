@@ -85,7 +85,10 @@ export class ArchiveClient {
     this.#maxAttempts = attempts;
   }
 
-  /** Describes a request that is being retried or hangs, long before its call rejects. Null if there is none. */
+  /**
+   * Describes a request that is being retried or hangs, so that it can be reported long before its call rejects. Null if there is no such
+   * request.
+   */
   get trouble(): string | null {
     const now = this.ports.clock.now();
     for (const { what, hangsAt, failure } of this.#pendingRequests) {

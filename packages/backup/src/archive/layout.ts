@@ -22,7 +22,7 @@ const PACK_ID_PATTERN = /^[0-9a-f]{64}$/;
 /** Layout 2 records the ancestry of each object. Releases 0.3.0 to 0.6.0 know only layout 1. */
 export type Layout = 1 | 2;
 
-/** A position in a log, and its group time. */
+/** A log index and its time in milliseconds. The time is group time, unless the member that provides the point specifies calendar time. */
 export interface LogPoint {
   readonly index: number;
   readonly time: number;
@@ -46,7 +46,7 @@ export interface ArchivedCheckpoint {
   readonly epoch?: string;
   /** How far group time was ahead of calendar time at that index, in milliseconds. */
   readonly leadMs?: number;
-  /** The size of the state. */
+  /** The size of the state in bytes. */
   readonly stateBytes?: number;
 }
 

@@ -71,7 +71,7 @@ export class CheckpointDownload {
     return this.#plan.root as CheckpointRoot;
   }
 
-  /** The size of the checkpoint. */
+  /** The size of the checkpoint in bytes. */
   get bytes(): number {
     return this.#plan.bytes.total;
   }
@@ -81,7 +81,7 @@ export class CheckpointDownload {
     for await (const _ of this.#readBatches(progress));
   }
 
-  /** Copies the chunks below the root into the target's store, and then commits the target's checkpoint. */
+  /** Copies the checkpoint's chunks, except its root, into `target.store`, and then commits `target.checkpoint`. */
   restore(target: Target, progress: Progress = () => {}): Promise<void> {
     return fillTarget(target, this.#readBatches(progress));
   }

@@ -13,11 +13,11 @@ export class RestorePoint {
   readonly checkpoint: ArchivedCheckpoint;
   /** The log index of the last entry that the restored state includes. */
   readonly index: number;
-  /** The calendar time of the checkpoint, or of the last entry that `entries` has yielded. */
+  /** The calendar time of the last entry that `entries` has yielded so far. Before the first entry, it is the calendar time of the checkpoint. */
   time: number;
   /**
-   * If this point was selected by a time, the list has each state after which the cluster's clock jumped over that time. If the clock
-   * never showed that time, this point is itself in the list.
+   * If this point was selected by a target time, the list has each log position after which the cluster's clock jumped over the target time.
+   * If the clock never showed the target time, this point is itself in the list.
    */
   skipped: readonly LogPoint[] = [];
   readonly #client: ArchiveClient;
@@ -41,7 +41,7 @@ export class RestorePoint {
     this.#skipSegments = skipSegments;
   }
 
-  /** The size of the segments to read. */
+  /** The size in bytes of the log segments that the restore must read. */
   get logBytes(): number {
     return totalBytes(this.#segments);
   }

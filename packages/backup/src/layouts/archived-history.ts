@@ -23,31 +23,40 @@ import { UsablePacks } from '../download/usable-packs.ts';
 import { isSizeDrop } from '../upload/retention.ts';
 import { findStateAt, type JoinedHistory, partsOf, surveyCluster } from './reader.ts';
 
-/** The state to restore: the one after an entry, or the one at a calendar time. Null selects the newest. */
+/** The state to restore: the state after the entry at `index`, or the state at the calendar time `time`. Null selects the newest restorable state. */
 export type RestoreTarget = { readonly index: number } | { readonly time: number } | null;
 
-/** Consecutive entries. The calendar time of each is its stamp minus `leadMs`. */
+/** Consecutive entries. The calendar time of each entry is its group time minus `leadMs`. */
 export interface DatedEntries {
   readonly entries: readonly Entry[];
   readonly leadMs: number;
 }
 
-/** One history of a cluster in an archive. There are several if data directories were copied or rolled back. */
+/**
+ * One history of a cluster in an archive: an unbranched sequence of checkpoints and log entries. A cluster has several histories if its data
+ * directories were copied or rolled back.
+ */
 export class ArchivedHistory {
   /** Eight hex digits that select this history. */
   readonly name: string;
   /** The host of the last leader that wrote this history, or null if the archive does not record it. */
   readonly host: string | null;
-  /** The state from which the cluster was restored or recovered, or null if the archive records none. */
+  /**
+   * Identifies the cluster and the log index from which this cluster was restored or recovered. It is null if the archive records no origin:
+   * the cluster began empty, or a release up to 0.6.0 restored or recovered it.
+   */
   readonly origin: ClusterOrigin | null;
   /**
    * The point at which this history branched off another one: the last index that both share, and the calendar time of this history's next
    * entry. Null if this history is not a branch.
    */
   readonly branchedAt: LogPoint | null;
-  /** The history that an older release has continued in layout 1 after the switch to layout 2, or null. */
+  /**
+   * The history that an older release went on writing in [layout 1](docs/reference/backups.md#layouts) after the archive had switched to
+   * layout 2; null if there is none.
+   */
   readonly lateOld: ArchivedHistory | null;
-  /** In ascending order of log index and then of generation. */
+  /** The checkpoints of this history, in ascending order of log index and then of [generation](docs/reference/backups.md#retention). */
   readonly checkpoints: readonly ArchivedCheckpoint[];
   readonly #client: ArchiveClient;
   readonly #joined: JoinedHistory;
@@ -96,8 +105,9 @@ export class ArchivedHistory {
   }
 
   /**
-   * Returns the newest archived entry that is later than `end`, and whose history has no checkpoint. Returns null if there is none.
-   * @param scope with `archive`, the logs of clusters without a checkpoint count too.
+   * Returns the position of the newest archived entry whose time is later than that of `end`, and whose history has no checkpoint. Returns
+   * null if there is none.
+   * @param scope with `cluster`, only this cluster's logs are searched. With `archive`, so are the logs of clusters that have no checkpoint.
    * @throws SmaltiError `ARCHIVE_FAILED`.
    */
   async newerLogWithoutCheckpoint(
@@ -125,7 +135,10 @@ export class ArchivedHistory {
     return current?.isNamed(name) === true || (late === undefined && old?.isNamed(name) === true);
   }
 
-  /** The last archived entry or checkpoint. It cannot be restored if entries before it are missing. */
+  /**
+   * The index and calendar time of this history's last archived entry or checkpoint. The state at that point cannot be restored if entries
+   * that lead to it are missing.
+   */
   get end(): LogPoint {
     return endOfParts(this.#parts);
   }
@@ -135,7 +148,10 @@ export class ArchivedHistory {
     return Math.max(...this.#parts.map(lastGroupTimeOf));
   }
 
-  /** Returns true if a segment after `index` was lost. The entries after a checkpoint whose upload never finished do not count. */
+  /**
+   * Returns true if a segment (an object that holds log entries) after `index` was lost. A gap does not count as a loss if the log resumes at
+   * a checkpoint whose upload never finished.
+   */
   hasLostSegmentAfter(index: number): boolean {
     return this.#parts.some((part) => part.hasLostSegmentAfter(index));
   }
@@ -177,7 +193,7 @@ export class ArchivedHistory {
     return sizes;
   }
 
-  /** Returns the pairs of consecutive checkpoints in which the second is over 25% smaller than the first. */
+  /** Returns the pairs of consecutive checkpoints, among those in `sizes`, in which the second is over 25% smaller than the first. */
   drops(
     sizes: ReadonlyMap<ArchivedCheckpoint, number>,
   ): (readonly [ArchivedCheckpoint, ArchivedCheckpoint])[] {
@@ -215,8 +231,8 @@ export class ArchivedHistory {
   /**
    * Finds the checkpoint, among the given ones, and the log entries from which the wanted state can be restored. Returns null if the state
    * lies outside all restorable ranges.
-   * @throws SmaltiError `ARCHIVE_FAILED`, `STORAGE_CORRUPT`; `BAD_OPTION` if the cluster's clock was set back, so that the time matches
-   * several states. `details.points` lists them.
+   * @throws SmaltiError `ARCHIVE_FAILED`, `STORAGE_CORRUPT`; `BAD_OPTION` if the cluster's clock was set back, so that the target's time
+   * matches several states. `details.points` lists those states.
    */
   async find(
     target: RestoreTarget,
@@ -272,9 +288,12 @@ export class ArchivedHistory {
 export interface ArchivedCluster {
   readonly cluster: ClusterId;
   readonly time: number;
-  /** The host that last wrote each history. This field and `origin` are absent if the archive does not record them. */
+  /** The hosts that last wrote the cluster's histories, without duplicates. This field and `origin` are absent if the archive records neither. */
   readonly hosts?: readonly string[];
-  /** The state from which the cluster was restored or recovered, or null. */
+  /**
+   * Identifies the cluster and the log index from which this cluster was restored or recovered. It is null if the archive records no origin:
+   * the cluster began empty, or a release up to 0.6.0 restored or recovered it.
+   */
   readonly origin?: ClusterOrigin | null;
 }
 

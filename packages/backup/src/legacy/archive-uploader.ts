@@ -18,9 +18,9 @@ import { OwnHistory } from './own-history.ts';
 const MAX_UNLISTED_CHECKPOINTS = 8;
 
 /**
- * Uploads checkpoints to an archive, sending only the chunks that the newest generation lacks, and applies the retention policy. It
- * needs no lock and no proof of leadership: several uploaders may use one archive at once. Each uploader runs one upload at a time.
- * It writes layout 1, which releases from 0.3.0 on can read.
+ * Uploads checkpoints to an archive, sending only the chunks that the newest [generation](docs/reference/backups.md#retention) lacks, and
+ * applies the retention policy. It needs no lock and no proof of leadership: several uploaders may use one archive at once. Each uploader
+ * runs one upload at a time. It writes [layout 1](docs/reference/backups.md#layouts), which releases from 0.3.0 on can read.
  */
 export class ArchiveUploader extends CheckpointUploader {
   constructor(client: ArchiveClient, options: UploaderOptions = {}) {

@@ -20,11 +20,14 @@ type Tip = Pick<Segment, 'last' | 'id'>;
  * upload at a time. It writes layout 1.
  */
 export class LogUploader {
-  /** The number of segments that this uploader has sent. */
+  /** The number of segments (objects that hold log entries) that this uploader has sent. */
   uploadedSegments = 0;
-  /** The size of the entries in those segments, before compression. */
+  /** The size in bytes of the entries that this uploader has sent, before compression. */
   uploadedEntryBytes = 0;
-  /** A message about entries that the archive lacks and will not get. It is null again once a later checkpoint is in the archive. */
+  /**
+   * A message about entries that the archive lacks and will not get. It is null if there are none, and again once the archive has a
+   * checkpoint after those entries.
+   */
   gap: string | null = null;
   readonly #client: ArchiveClient;
   readonly #source: LogSource;
@@ -43,7 +46,7 @@ export class LogUploader {
     this.#source = source;
   }
 
-  /** The last entry that a restore reaches, or null if no archived checkpoint is known to lead to the uploaded entries. */
+  /** The index of the last entry that a restore can reach, or null if no archived checkpoint is known to lead to the uploaded entries. */
   get restorableIndex(): number | null {
     return this.#isRestorable ? (this.#tip?.last ?? null) : null;
   }

@@ -56,7 +56,7 @@ export interface UploaderOptions {
    * a day afterwards no backup is deleted because of its age. Default: a day.
    */
   readonly maxGapMs?: number;
-  /** The maximum size of a pack. Default and maximum: 8 MiB. */
+  /** The maximum size in bytes of a pack, which is an archived object that holds chunks. Default and maximum: 8 MiB. */
   readonly packBytes?: number;
   /** Called with each problem that did not fail the upload. */
   readonly warn?: (message: string) => void;
@@ -70,21 +70,24 @@ export interface Upload {
   readonly parts: ChunkSource;
   /** Aborts the upload. */
   readonly signal: AbortSignal;
-  /** How far group time is ahead of calendar time, in milliseconds. Retention also keeps what is recent by the calendar. Default: 0. */
+  /** How far group time is ahead of calendar time, in milliseconds. Retention also keeps the backups that are recent in calendar time. Default: 0. */
   readonly leadMs?: number;
   /**
    * Returns how far group time was ahead of calendar time at the checkpoint's entry. The result determines the checkpoint's date. Default:
    * `leadMs`.
    */
   readonly leadAt?: (checkpoint: LogPoint) => Promise<number>;
-  /** Called and awaited after each small step. The caller can renew its lease and yield to other work. */
+  /** Called and awaited after each small step of the upload. In it, the caller can renew its lease on the checkpoint and yield to other work. */
   readonly pace?: () => Promise<void>;
   /**
    * Lets the uploader recognize the backups of a copied data directory. Without this evidence, the uploader detects a second history only
    * if the keys of the archived objects reveal it.
    */
   readonly evidence?: HistoryEvidence | undefined;
-  /** True if an earlier upload of this cluster to this archive has succeeded. An empty archive is then reported. */
+  /**
+   * True if an earlier upload of this cluster to this archive has succeeded. If the archive is empty nevertheless, the uploader then reports
+   * a warning.
+   */
   readonly expectsBackups?: boolean;
 }
 
@@ -93,16 +96,25 @@ type KeyedRoot = CheckpointRoot & Pick<RecordedHistory, 'keyFields'>;
 type ResolvedUpload = Upload &
   Required<Pick<Upload, 'pace' | 'leadMs'>> & { readonly checkpointLeadMs: number };
 
-/** Uploads checkpoints in either layout, one at a time, and applies the retention policy. Programs use {@link ArchiveUploader}. */
+/**
+ * Uploads checkpoints in either [archive layout](docs/reference/backups.md#layouts), one at a time, and applies the retention policy.
+ * Programs use {@link ArchiveUploader}.
+ */
 export class CheckpointUploader {
-  /** The total size of the packs that this uploader has sent. */
+  /**
+   * The total size in bytes of the packs (objects that hold chunks) that this uploader has sent. An upload's packs count only once all of
+   * them have been sent.
+   */
   uploadedBytes = 0;
   /**
    * The cluster's newest usable checkpoint and the size of the cluster's archived objects, according to the last listing. Null before the first
    * listing.
    */
   listed: { readonly newest: ArchivedCheckpoint | null; readonly bytes: number } | null = null;
-  /** The checkpoints that the last successful upload has listed, for {@link LogUploader.refresh}. Null if some of them had expired. */
+  /**
+   * The checkpoints that the last successful upload found in the archive, for {@link LogUploader.refresh}. Null before the first upload, and
+   * if some of them had expired under the retention policy.
+   */
   listedCheckpoints: readonly ArchivedCheckpoint[] | null = null;
   readonly #client: ArchiveClient;
   readonly #options: Required<UploaderOptions>;
@@ -142,7 +154,8 @@ export class CheckpointUploader {
   }
 
   /**
-   * Returns true if the archive was emptied or has a new writer since the last upload. Another upload then repairs or reports that.
+   * Returns true if the archive was emptied or has a new writer since the last upload. Upload again in that case: the upload refills the
+   * archive, or reports the new writer.
    * @param segments the result of {@link LogUploader.check}.
    */
   hasChanged(signal: AbortSignal, segments: readonly string[] = []): Promise<boolean> {
@@ -156,8 +169,8 @@ export class CheckpointUploader {
   }
 
   /**
-   * Returns true if an object of the last uploaded checkpoint is gone or in cold storage. Another upload then replaces it. The check costs
-   * one listing, and is meant for the time between uploads.
+   * Returns true if an object of the last uploaded checkpoint is gone or in cold storage. The next upload then replaces that object. The
+   * check costs one listing, and is meant for the time between uploads.
    */
   async hasLostObjects(signal: AbortSignal): Promise<boolean> {
     if (this.#base === null) return false;

@@ -24,8 +24,8 @@ const SIZE_DROP_RATIO = 0.75;
 const CLOCK_TOLERANCE_MS = 3_600_000;
 
 /**
- * These rules decide which generations an archive keeps. A generation is a full copy of the state, with its later increments. A generation
- * is deleted only if no rule keeps it.
+ * These rules decide which generations an archive keeps. A generation is a full copy of the state, with the later checkpoints that were
+ * uploaded as increments to that copy. A generation is deleted only if no rule keeps it.
  */
 export interface Retention {
   /** How many of the newest complete generations are kept; at least 1. */
@@ -36,9 +36,9 @@ export interface Retention {
    */
   readonly days: number;
   /**
-   * If true, the generations of the last 24 hours are kept too. Some of them are deleted if together they exceed 30 times the state's
-   * size. The generations just before and after two sharp drops in the state's size are also kept: the newest drop and the largest drop
-   * within `days`. The option has no effect if `days` is 0. Default: false.
+   * If true, the generations of the last 24 hours are kept too. Some of them are deleted if together they exceed 30 times the state's size.
+   * The generations just before and after a sharp drop in the state's size are also kept. That applies to two drops within `days`: the newest
+   * and the largest. The option has no effect if `days` is 0. Default: false.
    */
   readonly keepsLastDay?: boolean;
 }

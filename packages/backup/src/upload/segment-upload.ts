@@ -13,15 +13,16 @@ export interface LogSource {
   /** Returns the agreed checkpoints on this node, oldest first. */
   checkpoints(): readonly Manifest[];
   /**
-   * Dates some consecutive entries. It returns the lead at the first entry, which is how far group time was ahead of calendar time, in
-   * milliseconds. It also returns how many of the entries have that same lead, which is at least one.
+   * Provides the calendar time of consecutive entries. It returns the *lead* at the first entry, which is how far group time was ahead of
+   * calendar time, in milliseconds. It also returns as `count` how many entries, from the first on, have that same lead. `count` is at least
+   * 1.
    * @param previousMs the lead at the previous entry, if that is archived.
    */
   date(
     entries: readonly Entry[],
     previousMs: number | undefined,
   ): Promise<{ readonly leadMs: number; readonly count: number }>;
-  /** Called when a gap opens, or the archive has lost entries. */
+  /** Called when a gap opens in the archived log, or the archive has lost entries. */
   warn(message: string): void;
 }
 

@@ -20,8 +20,8 @@ export interface ChildProcessLogStore {
   /** An extra argument for `open`. It must be JSON-serializable. */
   readonly options?: unknown;
   /**
-   * Default: `reopen`, `crash`, `lock`, `foreign`. Add `files` unless the store's library writes files, such as a diagnostic log,
-   * at every start. The other abilities need control of the disk, and cannot be declared here.
+   * Default: `reopen`, `crash`, `lock`, `foreign`. Add the ability `files`, unless the store's library writes to a file, such as a diagnostic
+   * log, at every start. The other abilities need control of the disk, and cannot be declared here.
    */
   readonly abilities?: readonly ('reopen' | 'crash' | 'lock' | 'foreign' | 'files')[];
   /** The parent of the test directories. The default is the system's temporary directory. */

@@ -12,8 +12,8 @@ const UNCAUGHT_GRACE_MS = 2000;
 let isDiskFailing = false;
 
 /**
- * Opens the child process's store. `directory` exists and belongs to this store alone, but a killed process may have used it
- * before. `options` is the value passed to the factory.
+ * Opens the child process's store. `directory` exists and belongs to this store alone, but a killed process may have used it before.
+ * `options` is the field `options` that was passed to `childProcessLogStore`.
  */
 export type OpenLogStore = (directory: string, node: PeerId, options: unknown) => Promise<LogStore>;
 
@@ -26,15 +26,15 @@ export interface ServedStoreContext extends NodePlatform {
   readonly disk: Disk;
   /** A path in that directory, for a store that needs one file. */
   readonly file: string;
-  /** Accepts all groups. */
+  /** Does nothing: in this suite, the store may hold any groups. */
   readonly accept: (groups: readonly GroupId[]) => void;
-  /** Ignores the progress. */
+  /** Does nothing: this suite ignores the store's progress reports. */
   readonly progress: (done: number, all: number) => void;
 }
 
 /** A store that is opened as a node opens it. */
 export interface ServedLogStore {
-  /** The function that users pass as `plugins.logStore`. `options` is the value passed to the factory. */
+  /** The function that users pass as `plugins.logStore`. `options` is the field `options` that was passed to `childProcessLogStore`. */
   readonly open: (context: ServedStoreContext, options: unknown) => LogStore | Promise<LogStore>;
 }
 

@@ -12,14 +12,14 @@ import type { StoreFiles } from '../suite/refusal.ts';
  * - `foreign`: opening the store as another node is refused;
  * - `files`: the harness can read and damage the files of a store that is not open.
  *
- * Cases that need an undeclared ability are reported as skipped. A store with `durable: true` must support at least `reopen` and
- * `crash`. With `files`, the case `refusal` flips bits, to check that a store that refuses to open changes no file.
+ * Cases that need an undeclared ability are reported as skipped. A store with `durable: true` must support at least `reopen` and `crash`.
+ * With `files`, the case `refusal` flips bits, and checks that a store which then refuses to open has changed no file.
  */
 export type LogStoreAbility = 'reopen' | 'crash' | 'full' | 'failure' | 'lock' | 'foreign' | 'files';
 
 /** A log store under test, on a fresh storage medium of its own. */
 export interface LogStoreHarness extends StoreFiles {
-  /** Opens the store on this medium as `node`. The previous store has been closed or has crashed, except when `lock` is tested. */
+  /** Opens the store on this medium as `node`. The previous store has been closed or has crashed, except when the ability `lock` is tested. */
   open(node: PeerId): Promise<LogStore>;
   /** Advances time until `work` settles. With real time, it can simply return `work`. */
   drive<T>(work: Promise<T>): Promise<T>;
@@ -32,7 +32,7 @@ export interface LogStoreHarness extends StoreFiles {
   crash(seed: number): Promise<void>;
   /** Fills the medium. A few hundred KiB may still fit into space that the store has reserved. */
   fill(): Promise<void>;
-  /** Frees space again. */
+  /** Undoes `fill`, so that the medium has free space again. */
   free(): Promise<void>;
   /** Makes the medium fail from now on. */
   breakDown(seed: number): Promise<void>;
@@ -42,8 +42,11 @@ export interface LogStoreHarness extends StoreFiles {
 
 /** Creates the harnesses that the suite tests. */
 export interface LogStoreFactory {
-  /** The optional abilities to test. Cases that need any other are skipped. */
+  /** The optional abilities to test. Cases that need an ability that is not listed here are skipped. */
   readonly abilities: readonly LogStoreAbility[];
-  /** Creates a fresh, isolated medium. Where possible, the same seed should give the same behaviour. */
+  /**
+   * Creates a harness with a fresh, isolated storage medium, such as a directory or a simulated disk. Where possible, the same seed should
+   * give the same behaviour.
+   */
   create(seed: number): Promise<LogStoreHarness>;
 }

@@ -17,7 +17,7 @@ export interface SimulatedLogStore {
   readonly open: (ports: SimPorts, node: PeerId) => Promise<LogStore>;
   /** The abilities to test. The default is all of them. */
   readonly abilities?: readonly LogStoreAbility[];
-  /** The options of the simulated disk. With `ignoreSync` every store must fail, which shows that the suite detects data loss. */
+  /** The options of the simulated disk. With `ignoreSync`, every store should fail the suite, which shows that the suite detects data loss. */
   readonly disk?: SimDiskOptions;
   /** If true, crashes can also leave torn (partly written) sectors. Default false. */
   readonly tornSectors?: boolean;

@@ -16,7 +16,7 @@ export type SnapshotStoreAbility = 'reopen' | 'crash' | 'full' | 'failure' | 'lo
 
 /** A snapshot store under test, on a fresh storage medium of its own. */
 export interface SnapshotStoreHarness extends StoreFiles {
-  /** Opens the store on this medium. The previous store has been closed or has crashed, except when `lock` is tested. */
+  /** Opens the store on this medium. The previous store has been closed or has crashed, except when the ability `lock` is tested. */
   open(): Promise<SnapshotStore>;
   /** Advances time until `work` settles. */
   drive<T>(work: Promise<T>): Promise<T>;
@@ -30,7 +30,7 @@ export interface SnapshotStoreHarness extends StoreFiles {
   crash(seed: number): Promise<void>;
   /** Fills the medium. A few hundred KiB may still fit into space that the store has reserved. */
   fill(): Promise<void>;
-  /** Frees space again. */
+  /** Undoes `fill`, so that the medium has free space again. */
   free(): Promise<void>;
   /** Makes the medium fail from now on. */
   breakDown(): Promise<void>;
@@ -42,8 +42,8 @@ export interface SnapshotStoreHarness extends StoreFiles {
 
 /** Creates the harnesses that the suite tests. */
 export interface SnapshotStoreFactory {
-  /** The optional abilities to test. Cases that need any other are skipped. */
+  /** The optional abilities to test. Cases that need an ability that is not listed here are skipped. */
   readonly abilities: readonly SnapshotStoreAbility[];
-  /** Creates a fresh, isolated medium. The same seed must give the same behaviour. */
+  /** Creates a harness with a fresh, isolated storage medium, such as a directory or a simulated disk. The same seed must give the same behaviour. */
   create(seed: number): Promise<SnapshotStoreHarness>;
 }

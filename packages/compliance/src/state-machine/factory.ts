@@ -15,7 +15,7 @@ export type StateMachineAbility = 'rejects' | 'batches' | 'group-commit' | 'time
 
 /** Creates the state machines, commands and queries that the suite uses. */
 export interface StateMachineFactory<Command, Query, Result> {
-  /** The optional abilities to test. Cases that need any other are skipped. */
+  /** The optional abilities to test. Cases that need an ability that is not listed here are skipped. */
   readonly abilities: readonly StateMachineAbility[];
   /** Creates an empty state machine that shares no state with other instances. The suite calls its `close` at the end of the case. */
   create(): StateMachine<Command, Query, Result>;
@@ -30,8 +30,8 @@ export interface StateMachineFactory<Command, Query, Result> {
    */
   query(random: SimRandom): Query;
   /**
-   * The previous release of the state machine, which supports fewer versions and still runs on other nodes during a rolling upgrade.
-   * Required with `versions`.
+   * The previous release of the state machine, which supports fewer versions and still runs on other nodes during a rolling upgrade. Required
+   * if `abilities` includes `versions`.
    */
   readonly older?: OlderMachine<Command, Query, Result>;
 }

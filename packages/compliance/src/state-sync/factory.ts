@@ -3,14 +3,14 @@ import type { AnyStateMachine, StateSync } from '@smalti/core';
 /**
  * The behaviours beyond the contract that a strategy can be tested for.
  *
- * - `tolerant`: a session survives peers that crash, send wrong data, do not reply or lack the entries, as long as one peer
- * serves them. Without this ability a session may fail, and a later one must succeed;
+ * - `tolerant`: a session survives peers that crash, send wrong data, do not reply or lack the entries, as long as one peer serves them.
+ *   Without this ability, such peers may make a session fail, but a later session must succeed;
  * - `asks-again`: a lost or damaged message delays a session but does not fail it;
  * - `several`: one session fetches from several peers;
- * - `spares-leader`: it fetches nothing from the leader while followers can serve it;
- * - `slow-lines`: it catches up over links on which its largest reply takes longer than an election timeout;
- * - `reports`: it reports its progress;
- * - `checkpoints`: it installs a checkpoint if the log was pruned, and allows pruning once a checkpoint exists.
+ * - `spares-leader`: a session fetches nothing from the leader while followers can serve it;
+ * - `slow-lines`: a session succeeds over links on which the strategy's largest reply takes longer than an election timeout;
+ * - `reports`: a session reports its progress;
+ * - `checkpoints`: the strategy installs a checkpoint if the log was compacted, and allows compaction once a checkpoint exists.
  */
 export type StateSyncAbility =
   | 'tolerant'
@@ -29,7 +29,7 @@ export type Lie<Message> = (message: Message, earlier: readonly Message[]) => re
 
 /** Creates the strategies that the suite tests. */
 export interface StateSyncFactory<Message> {
-  /** The optional abilities to test. Cases that need any other are skipped. */
+  /** The optional abilities to test. Cases that need an ability that is not listed here are skipped. */
   readonly abilities: readonly StateSyncAbility[];
   /**
    * Creates the strategy for `node`. It is called each time the node's process starts, and must return a fresh instance that shares

@@ -27,8 +27,8 @@ export interface Runner {
 }
 
 /**
- * Registers the cases with a test runner under one name. A case that cannot run is shown as skipped, with its reason. Jest cannot skip a
- * test that has started. If a case finds out only then that it cannot run, the reason is printed as a warning.
+ * Registers the cases with a test runner under one name. A case that cannot run is shown as skipped, with its reason. Jest cannot skip a test
+ * that has started. Under Jest, if a case finds out only after its start that it cannot run, the reason is therefore printed as a warning.
  *
  * @example
  * ```ts

@@ -7,7 +7,7 @@ import type { SuiteCase } from '../suite/suite-case.ts';
 export interface TicketValidatorHarness {
   /** The validator under test. */
   readonly validator: TicketValidator;
-  /** Returns a ticket with these claims, which the validator trusts. The expiry is a whole second. */
+  /** Returns a ticket with these claims, which the validator trusts. The `expiresAt` that the suite passes is always a multiple of 1,000 ms. */
   issue(claims: TicketClaims): Promise<string>;
   /** Returns a well-formed ticket with these claims, from an issuer that the validator does not trust. */
   forge(claims: TicketClaims): Promise<string>;

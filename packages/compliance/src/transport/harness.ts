@@ -34,7 +34,7 @@ export interface TransportHarness {
 
 /** Creates the harnesses that the suite tests. */
 export interface TransportFactory {
-  /** The optional abilities to test. Cases that need any other are skipped. */
+  /** The optional abilities to test. Cases that need an ability that is not listed here are skipped. */
   readonly abilities: readonly TransportAbility[];
   /** Resolves with a new harness for one case. */
   create(): Promise<TransportHarness>;

@@ -39,7 +39,7 @@ export function lockDirectory(folder: string, name: string, done: DiskCallback<D
 
 /** The holder of a lock, as far as it can be determined. */
 export interface LockHolder {
-  /** Such as `process 12 on alpha`. */
+  /** A description of the holder, such as `process 12 on alpha`. */
   readonly name: string;
   /**
    * False if the holder is on another machine or in another container. Such a holder may have exited, or this directory may be a copy of
@@ -49,8 +49,8 @@ export interface LockHolder {
 }
 
 /**
- * Returns the holder of the lock `name` in a directory, or null if it is free. It does not try to acquire the lock, so it never
- * makes a concurrent attempt fail.
+ * Returns the holder of the lock `name` in a directory, or null if the lock is free. The call does not try to acquire the lock, so it never
+ * makes a concurrent attempt to acquire it fail.
  *
  * @throws the system's error if the directory does not exist, or this process lacks file descriptors or memory.
  */

@@ -41,9 +41,9 @@ export function retryTemporaryErrors<T>(
 }
 
 /**
- * Makes a call of `node:fs/promises`, with the same retries as a `Disk`. If another program, such as a virus scanner, holds the file
- * open, it retries for a bounded time. If file descriptors are exhausted, it retries without limit. The call must be safe to repeat
- * after it failed.
+ * Runs `call`, which should call a function of `node:fs/promises`, with the same retries as a `Disk`. If another program, such as a virus
+ * scanner, holds the file open, it retries for a bounded time. If file descriptors are exhausted, it retries without limit. The call must be
+ * safe to repeat after it failed.
  */
 export function retryFileCall(call: () => Promise<unknown>): Promise<void> {
   return new Promise((resolve, reject) => {

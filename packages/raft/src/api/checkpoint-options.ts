@@ -37,9 +37,9 @@ export interface CheckpointOwner {
  *
  * These options do not affect the group id, so members may use different values.
  *
- * A member without checkpoints keeps its whole log. A member with its log on disk and its checkpoints in memory also keeps its whole log,
- * and cannot join a group whose log is compacted. The sync strategies must allow compaction too, which `logReplay()` alone never does.
- * Entries that a node still needs to catch up are kept.
+ * A member without checkpoints keeps its whole log. A member with its log on disk and its checkpoints in memory also keeps its whole log, and
+ * cannot join a group whose log is compacted. The log is compacted only if the sync strategies allow it too. If `logReplay()` is the only
+ * strategy, it is never compacted. Entries that a node still needs to catch up are kept.
  *
  * Checkpoints and installs time out only if they stop making progress. But peers keep an outdated checkpoint for a joining node only for a
  * limited time: the `maxLeaseMs` of `snapshotSync`, by default six hours. Raise that option if a transfer takes longer.
@@ -72,8 +72,8 @@ export interface CheckpointOptions {
   readonly fullEveryMs?: number;
   /**
    * How many bytes of log are kept before the newest checkpoint, for slightly lagging followers. The log is always kept back to the
-   * second-newest checkpoint, in case the newest is corrupt. Default 16 MiB. If this option is not set, a paged node also keeps a minimum
-   * of log: half the size of its state or 256 MiB, whichever is less.
+   * second-newest checkpoint, in case the newest is corrupt. Default 16 MiB. If this option is not set, a paged node also keeps at least as
+   * many bytes of log as half the size of its state or 256 MiB, whichever is less.
    */
   readonly keepBytes?: number;
   /**
@@ -98,7 +98,7 @@ export interface CheckpointOptions {
    * A conversion to version 2 with the same `maxBytes` is spread over many checkpoints. After any other change, one checkpoint rewrites
    * the whole state, and the writes of a paged group may wait for it.
    *
-   * Chunks of `DEFAULT_CHECKPOINT_FORMAT` average about 2 KiB. An unpaged node of `openSmalti` uses about 16 KiB.
+   * Chunks of `DEFAULT_CHECKPOINT_FORMAT` average about 2 KiB. An unpaged node of `openSmalti` uses chunks of about 16 KiB.
    */
   readonly format?: CheckpointFormat;
   /**
@@ -110,8 +110,8 @@ export interface CheckpointOptions {
 }
 
 /**
- * These options limit the memory of a paged node. The *cache* holds recently read chunks. The *overlay* holds the changes that no
- * checkpoint has yet, and can reach four times its limit while the disk is full. A map's `clear()` needs no memory, whatever it deletes.
+ * These options limit the memory of a paged node. The *cache* holds recently read chunks. The *overlay* holds the changes that no checkpoint
+ * has yet, and can reach four times `overlayBytes` while the disk is full. A map's `clear()` needs no memory, whatever it deletes.
  *
  * The *chunk index* has no limit, and takes 68 bytes for each stored chunk. For each GB on disk, that is about 4 MB with chunks of 16
  * KiB, 17 MB with 4 KiB, and 30 MB with 2 KiB.
@@ -122,8 +122,9 @@ export interface PagingOptions {
   /** The limit of the cache of chunks, in bytes. Default 64 MiB. */
   readonly cacheBytes?: number;
   /**
-   * The bytes of changes in memory above which the node requests a checkpoint. The node then applies entries more slowly, so that the
-   * changes stay within twice this size. While the node catches up, they may reach four times this size. At least 4 KiB. Default 16 MiB.
+   * The bytes of changes in memory above which the node requests a checkpoint. The node then applies entries more slowly, so that the changes
+   * stay within twice this size. While the node catches up, they may reach four times this size. The option must be at least 4 KiB. Default
+   * 16 MiB.
    */
   readonly overlayBytes?: number;
 }

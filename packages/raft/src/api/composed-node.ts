@@ -17,7 +17,7 @@ export interface ComposeOptions extends Pick<NodeOptions, 'markEveryMs'> {
   /** Nodes connect only to nodes with the same network name, which is part of each group's id. Default `smalti`. */
   readonly network?: string;
   /**
-   * The node's own directory, which is created if needed. It holds the log, and a store with a single file names that file `log.db`.
+   * The node's own directory, which is created if needed. It holds the log. A log store that needs only one file keeps it there as `log.db`.
    * Stores in memory need a directory too.
    */
   readonly data: string;
@@ -38,8 +38,8 @@ export interface ComposeOptions extends Pick<NodeOptions, 'markEveryMs'> {
     /** Opens the store of the Raft log, such as `openWal`, `openSqlite` or `memoryStore`. */
     readonly logStore: PluginFactory<LogStoreContext, LogStore>;
     /**
-     * Opens a checkpoint store, such as `openChunks`, for each group whose state machine supports snapshots. Checkpoints belong to one
-     * log, so with a log in memory, use `MemorySnapshotStore`. Default: none, and the whole log is kept.
+     * Opens a checkpoint store, such as `openChunks`, for each group whose state machine supports snapshots. Checkpoints belong to one log,
+     * so with a log in memory, use `MemorySnapshotStore`. Default: no checkpoint store, so the node keeps its whole log.
      */
     readonly checkpointStore?: PluginFactory<CheckpointStoreContext, SnapshotStore> | undefined;
     /** A factory that opens the transport between nodes, such as `wsTransport`. The result of `memoryHub` is accepted too. */
@@ -56,7 +56,7 @@ export interface ComposedJoinOptions<Command, Query, Result>
   readonly keys: readonly (string | Uint8Array)[];
   /** The strategies by which a lagging node catches up, as in {@link JoinOptions.sync}, or functions that return them. */
   readonly sync: readonly (AnyStateSync | (() => AnyStateSync))[];
-  /** The options of checkpoints. Without `store`, the node opens one with `plugins.checkpointStore`. */
+  /** The options of checkpoints. If `store` is omitted, the node opens a checkpoint store with `plugins.checkpointStore`. */
   readonly checkpoints?: Partial<CheckpointOptions> & {
     /** The path of the store's directory. Each group needs its own. Default: the folder `checkpoints` in the node's directory. */
     readonly directory?: string;

@@ -264,7 +264,7 @@ export interface OverloadFacts {
    * if the configured amount could not be committed in time.
    */
   readonly limit: number;
-  /** The amount that was in use. */
+  /** How much of the limit was in use, in calls or bytes. */
   readonly inUse: number;
   /** The estimated milliseconds until there is capacity, from the recent rate of completions: 10 to 5,000. */
   readonly retryAfterMs: number;

@@ -52,9 +52,9 @@ export interface NodeOptions {
   readonly network: NetworkId;
   /** The clock, timers, randomness, logger and other services of the host, such as `nodePlatform()`. */
   readonly platform: Platform & { readonly meter: GroupMeter };
-  /** The open log store, which also provides the node's identity. The node closes it. */
+  /** The open log store, which also provides the node's identity. Closing the node closes the store. */
   readonly store: LogStore;
-  /** The transport to the peers. The node closes it. */
+  /** The transport to the peers. Closing the node closes the transport. */
   readonly transport: Transport;
   /** A random id for this start of the process. By default it comes from `platform.random`. */
   readonly boot?: BootNonce;
@@ -83,8 +83,9 @@ export interface GroupNames {
 }
 
 /**
- * These options describe the group that {@link SmaltiNode.join} starts on a node. Only `keys`, `machine` and `sync` are required. The
- * group id is derived from them, the network and any `validators`, so all nodes need the same key and the same signatures.
+ * These options describe the group that {@link SmaltiNode.join} starts on a node. Only `keys`, `machine` and `sync` are required. The group
+ * id is derived from these three, the network and any `validators`. All nodes therefore need the same key, and a machine, strategies and
+ * validators with the same signatures.
  *
  * To create a cluster, give every node the same `peers`. To add a node to a running cluster, give it `join`.
  */
@@ -96,7 +97,7 @@ export interface JoinOptions<Command, Query, Result> {
   readonly keys: readonly Uint8Array[];
   /**
    * The group's id, from `Group.id`. The id is derived from the key used at bootstrap, so this option is required once that key has been
-   * removed from `keys`. Without the option, the node cannot find its log.
+   * removed from `keys`. If the option is missing then, the node cannot find its log.
    */
   readonly group?: GroupId;
   /**
@@ -116,8 +117,8 @@ export interface JoinOptions<Command, Query, Result> {
    * The strategies whose signatures the group id is derived from. Default: `sync`. To change `sync` by a rolling restart, set this
    * option on all nodes to the strategies that the group was bootstrapped with.
    *
-   * For example, `{ sync: [mirror(), logReplay()], namedBy: [logReplay()] }` adds a strategy. Without this option, a node with a changed
-   * list fails with `STORAGE_FOREIGN`.
+   * For example, `{ sync: [mirror(), logReplay()], namedBy: [logReplay()] }` adds a strategy. Without this option, a node whose `sync` has
+   * changed fails with `STORAGE_FOREIGN`.
    *
    * A node with a compacted log must keep a strategy that can install checkpoints. No node compacts its log while it knows of a member
    * without such a strategy.
@@ -162,9 +163,9 @@ export interface JoinOptions<Command, Query, Result> {
   /** The credential that this node sends with its request to join, for the leader's `checkJoiner`. */
   readonly ticket?: string;
   /**
-   * Authorizes joins. While this node leads, it grants a non-member's request to add members only if this callback resolves. If the callback rejects,
-   * the requester receives the error message and keeps asking. A result of false refuses the request too. Members are never checked
-   * again, and may add any node. Default: no check.
+   * Authorizes joins. While this node leads, it grants a non-member's request to add members only if this callback resolves. If the callback
+   * rejects, the requester receives the error message and keeps asking. A callback that resolves with false refuses the request too. Members
+   * are never checked again, and may add any node. Default: no check.
    *
    * @param ticket the requester's option `ticket`, or an empty string.
    */
@@ -197,8 +198,9 @@ export interface JoinOptions<Command, Query, Result> {
    */
   readonly bootstrap?: boolean;
   /**
-   * Returns a reason not to create an empty cluster, such as "the archive has backups", or null. The node calls it when it could bootstrap,
-   * and again when it has become an initial member. It logs the reason, but neither waits for it nor refuses to bootstrap. Default: none.
+   * Returns a reason not to create an empty cluster, such as "the archive has backups", or null if there is none. The node calls it when it
+   * could bootstrap, and again when it has become an initial member. The node logs the reason, but neither waits for this callback nor
+   * refuses to bootstrap. Default: none.
    */
   readonly bootstrapWarning?: () => Promise<string | null>;
   /** Marks this node as the first one of a cluster from `bootstrapFromCheckpoint` or `bootstrapFromSurvivor`, so that its `peers` join it. Default: none. */
@@ -210,9 +212,10 @@ export interface JoinOptions<Command, Query, Result> {
    */
   readonly leadAloneAtOnce?: boolean;
   /**
-   * Declares that the holders of all leases in the stored state have stopped, because only this node's previous process could hold them. If
-   * the node is the only member, those leases then keep expiring during its downtime: the runtime does not call `timeJumped` to extend
-   * them. Never set this option if a client can outlive the node, because a wrong clock would end that client's lease early. Default false.
+   * Declares that the holders of all leases in the stored state, such as locks and taken jobs, have stopped, because only this node's
+   * previous process could hold them. If the node is the only member, those leases then keep expiring during its downtime: the runtime does
+   * not call `timeJumped` to extend them. Never set this option if a client can outlive the node, because a wrong clock would end that
+   * client's lease early. Default false.
    */
   readonly leasesAreOrphaned?: boolean;
   /**
@@ -250,11 +253,14 @@ export interface CommandOptions extends CallOptions {
    */
   readonly as?: CommandId;
   /**
-   * With `as`, allows the session to drop stored results up to this sequence number, which must be below the command's, or the call fails
-   * with `BAD_OPTION`. Default 0.
+   * With `as`, allows the session to drop its stored results up to and including this sequence number. It must be below the command's own
+   * sequence number, or the call fails with `BAD_OPTION`. Default 0.
    */
   readonly through?: number;
-  /** With `as`, promises that this id has never been sent before, on any node. Earlier strong queries on this handle then do not see the command. */
+  /**
+   * With `as`, true is the caller's promise that no command with that id has been sent before, on any node. Earlier strong queries on this
+   * handle then do not see the command.
+   */
   readonly first?: boolean;
   /**
    * Allows a single command of up to four times `maxCommandBytes`, provided that it fits in one message of the transport. A leader whose
@@ -351,7 +357,8 @@ export type Done<T> = (error: SmaltiError | null, value: T | null) => void;
  * Each handle has a replicated client session. If the leader fails, a command is resent to the next one as often as necessary, and is
  * applied only once. A call ends with the command's result or at its timeout.
  *
- * A command's error has an `outcome` of `not-applied` or `unknown`. If it is unknown, pass `details.id` to `Group.outcome`. The codes are:
+ * A command's error has an `outcome` of `not-applied` or `unknown`. If the outcome is `unknown`, pass `details.id` to `Group.outcome`. The
+ * codes are:
  *
  * - `REJECTED`: the state machine rejected the command; `cause` is the `RejectCommand`.
  * - `COMMAND_SKIPPED`: see `Group.skip`.
@@ -384,8 +391,8 @@ export interface GroupHandle<Command, Query, Result> extends AsyncDisposable {
   execute(command: Command, options?: CommandOptions): Promise<Executed<Result>>;
   /**
    * Executes an atomic run: either all commands reach the state machine, consecutively, or none does. There is no rollback: if the machine
-   * rejects some, the others still take effect, and the call rejects with the first reason. `details.refused` then lists their zero-based
-   * positions, and `outcome` is `not-applied` only if all were rejected.
+   * rejects some, the others still take effect, and the call rejects with the reason of the first rejected command. `details.refused` then
+   * lists the zero-based positions of the rejected commands in `commands`, and `outcome` is `not-applied` only if all were rejected.
    *
    * The call resolves with the `results` in order, and the log indices `first` and `last`. It fails like {@link execute}, and with
    * `BAD_OPTION` if the group runs a service.
@@ -438,8 +445,8 @@ export interface GroupHandle<Command, Query, Result> extends AsyncDisposable {
    */
   ask(query: Query, done: Done<Answer<Result>>, options?: AskOptions): void;
   /**
-   * Closes the handle, so that further commands and strong queries fail with `GROUP_CLOSED`. Resolves when its pending commands have
-   * ended. The session is then closed if a leader is reachable, and otherwise expires after an idle hour.
+   * Closes the handle, so that further commands and strong queries fail with `GROUP_CLOSED`. Resolves when its pending commands have ended.
+   * The handle's client session is then closed if a leader is reachable, and otherwise expires after an idle hour.
    */
   close(): Promise<void>;
   /**
@@ -490,10 +497,10 @@ export interface Group<Command, Query, Result> extends GroupHandle<Command, Quer
    */
   handle(): GroupHandle<Command, Query, Result>;
   /**
-   * Determines the unknown outcome of a command that was sent on any node. `id` is the `details.id` of its error. The call resolves with
-   * `{ applied: true, results, at }`, or with `{ applied: false }` if the command was not applied and never will be. If the command was
-   * rejected or skipped, this call rejects as the original call would have. Remember the answer, whether it is a result or a rejection,
-   * because the group may drop its stored copy once it has answered.
+   * Determines the unknown outcome of a command that was sent on any node. `id` is the `details.id` of that command's error. The call
+   * resolves with `{ applied: true, results, at }`, or with `{ applied: false }` if the command was not applied and never will be. If the
+   * command was rejected or skipped, this call rejects as the original call would have. Remember the answer, whether it is a result or a
+   * rejection, because the group may drop its stored copy once it has answered.
    *
    * If this call times out, call it again. The reference lists [its other errors](docs/reference/errors.md#errors-of-groupoutcome).
    */
@@ -510,10 +517,9 @@ export interface Group<Command, Query, Result> extends GroupHandle<Command, Quer
    */
   closeSession?(session: ClientSessionId): void;
   /**
-   * Makes all replicas permanently skip the command at `index`, after the state machine of every replica has failed on it. The state does
-   * not change, and the command's client gets `COMMAND_SKIPPED`. Call this on the leader. It resolves when the skip entry is committed,
-   * or immediately if the command is already skipped. A failed node continues once it restarts or rejoins with a new state machine
-   * instance.
+   * Makes all replicas permanently skip the command at `index`, after the state machine of every replica has failed on it. The state does not
+   * change, and the command's client gets `COMMAND_SKIPPED`. Call this on the leader. The call resolves when the skip entry is committed, or
+   * immediately if the command is already skipped. A failed node continues once it restarts or rejoins with a new state machine instance.
    *
    * If the call rejects with `SKIP_REFUSED`, nothing is skipped, and `details.reason` has
    * [the reason](docs/reference/errors.md#refused-skips). For `not-all-failed`, `details.members` lists the members that may have applied
@@ -552,10 +558,10 @@ export interface Group<Command, Query, Result> extends GroupHandle<Command, Quer
   ): Promise<T>;
   /**
    * Closes the group on this node, and fails pending calls with `GROUP_CLOSED`. The node keeps its data and, unless it is ephemeral, its
-   * membership. Under the autopilot, a durable voter first hands its vote to a caught-up durable learner, if there is one. An ephemeral
-   * voter hands it to any caught-up learner, or else leaves the group with one voter fewer. The node waits for that membership change as
-   * long as the group makes progress, but for 60 times `electionMinMs` at most. It logs a warning if it gives up while it is still a
-   * voter.
+   * membership. Under the {@link autopilot}, a durable (not ephemeral) voter first swaps roles with a caught-up durable learner, if there is
+   * one. An ephemeral voter swaps roles with any caught-up learner. If there is none, it leaves anyway, and the group has one voter fewer.
+   * The node waits for that membership change as long as the group makes progress, but for 60 times `electionMinMs` at most. It logs a
+   * warning if it gives up while it is still a voter.
    *
    * A leader transfers leadership if another voter is ready, and waits at most `electionMinMs` for the transfer. The leader of a service
    * first waits for its running actions, for up to `actionDrainTimeoutMs`.
@@ -567,7 +573,7 @@ export interface Group<Command, Query, Result> extends GroupHandle<Command, Quer
 export interface SmaltiNode extends AsyncDisposable {
   /** The node's name, which its log store records. */
   readonly id: PeerId;
-  /** The random id of the node's data, which changes only if that data is lost. */
+  /** The random id of the node's stored data. It survives restarts, and changes only if the node starts again without that data. */
   readonly incarnation: Incarnation;
   /** The random id of this start of the process. */
   readonly boot: BootNonce;

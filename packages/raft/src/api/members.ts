@@ -4,17 +4,20 @@ import type { AdminOperationOptions } from './admin-operations.ts';
 
 /** Options for a membership change. */
 export interface ChangeOptions extends AdminOperationOptions {
-  /** Makes the change even if it is risky: the new voters are unreachable or far behind, or the leader removes itself. Default false. */
+  /**
+   * Makes the change even if it is risky, which it is if the new voters are unreachable or far behind, or if the leader removes itself.
+   * Default false.
+   */
   readonly force?: boolean;
 }
 
 /** Options for {@link Members.leave}. */
 export interface LeaveOptions extends AdminOperationOptions {
-  /** Leaves without a replacement if none is ready, so that the group has one voter fewer. Default false. */
+  /** Lets this voter leave even if no learner is ready to replace it. The group then has one voter fewer. Default false. */
   readonly force?: boolean;
   /**
-   * Called once this node has given up its vote. The node is removed only when the returned promise resolves, so it can still finish its
-   * work.
+   * Called once this node has given up its vote. The node is removed only when the returned promise resolves, so the application can still
+   * finish its work.
    */
   readonly drain?: () => Promise<void>;
 }
@@ -70,26 +73,26 @@ export interface Members {
   /** Applies several changes atomically. The call resolves with the log index of the committed configuration. */
   change(changes: readonly MemberChange[], options?: ChangeOptions): Promise<Index>;
   /**
-   * Transfers leadership to this voter, or to the best one available. Resolves when the new leader has taken over. The leader of a service
-   * first [waits for its running actions](docs/reference/services.md#stops-and-handovers).
+   * Transfers leadership to the voter `to`. If `to` is omitted, the best available voter is chosen. Resolves when the new leader has taken
+   * over. The leader of a service first [waits for its running actions](docs/reference/services.md#stops-and-handovers).
    */
   transfer(to?: string, options?: AdminOperationOptions): Promise<void>;
   /**
-   * Sets the number of voters that the group aims for. An even number is refused with `BAD_OPTION`. The autopilot promotes learners until
-   * the target is reached. Lowering the number demotes no running voter, but lets voters leave without a replacement. Once a target is set,
-   * nodes of release 0.2.0 or older cannot connect. The call resolves with the log index of the committed configuration.
+   * Sets the number of voters that the group aims for. An even number is refused with `BAD_OPTION`. The autopilot promotes learners until the
+   * target is reached. Lowering the target demotes no running voter, but lets the surplus voters leave without a replacement. Once a target
+   * is set, nodes of release 0.2.0 or older cannot connect. The call resolves with the log index of the committed configuration.
    */
   setVoters(count: number, options?: AdminOperationOptions): Promise<Index>;
   /**
-   * Removes this node for good; its group then ends with `REMOVED`. A leader transfers leadership first. A voter is replaced by a
-   * caught-up learner, and waits for such a learner unless the group has more voters than its target. After `TIMEOUT`
-   * this node keeps running, and stays a member unless the change had already begun.
+   * Removes this node for good; its group then ends with `REMOVED`. A leader transfers leadership first. If this node is a voter, a caught-up
+   * learner takes over its vote. The call waits for such a learner, unless the group has more voters than its target. After `TIMEOUT` this
+   * node keeps running, and stays a member unless the change had already begun.
    */
   leave(options?: LeaveOptions): Promise<void>;
   /**
-   * Permits the nodes that discovery finds to bootstrap a cluster, and resolves with the cluster's id. Call it once, on any of those
-   * nodes, and only if no cluster exists: discovery cannot prove that. The permission ends with the call, or when the discovered nodes
-   * change. On a node that belongs to a cluster, it only returns the id.
+   * Permits the nodes that discovery finds to bootstrap a cluster, and resolves with the cluster's id. Call it once, on any of those nodes,
+   * and only if no cluster exists yet. Discovery cannot prove that there is none. The permission ends with the call, or when the discovered
+   * nodes change. On a node that belongs to a cluster, it only returns the id.
    */
   init(options?: AdminOperationOptions): Promise<ClusterId>;
 }

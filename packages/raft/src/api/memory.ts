@@ -14,7 +14,7 @@ export interface MemoryUse {
 /**
  * Tracks memory across all members. Each member holds the whole state and cannot reject a committed entry, so the member with the least
  * memory limits the state's size. The application reports its node's use, and the reports reach all members. The application must reject
- * commands that would grow the state while any voter is full. Learners are ignored.
+ * commands that would grow the state while any voter is full. A full learner does not limit the state's size.
  *
  * @example
  * ```ts
@@ -38,18 +38,21 @@ export interface GroupMemory {
    */
   report(use: MemoryUse): void;
   /**
-   * The voters that are full, possibly including this node, as reported directly or through a connected peer. A disconnected voter still
-   * counts for ten minutes, so that the state fits into its memory when it restarts.
+   * The voters that have reached their memory limit, possibly including this node, as reported directly or through a connected peer. A full
+   * voter stays in the list for ten minutes after it disconnects, so that the state fits into its memory when it restarts.
    */
   readonly full: readonly PeerId[];
-  /** The voter with the least free memory, or null if no voter has reported. The object is replaced only when its figures change. */
+  /**
+   * The voter with the least free memory, or null if no voter has reported. The property returns the same object until that voter or its free
+   * bytes change.
+   */
   readonly tightest?: FreeMemory | null;
 }
 
 /** How far a voter is from its memory limit. */
 export interface FreeMemory {
   readonly voter: PeerId;
-  /** The limit minus the use, as last reported. It is 0 or less if the voter is full. */
+  /** The voter's memory limit minus its memory use, in bytes, as last reported. It is 0 or less if the voter is full. */
   readonly bytes: number;
   readonly limit: number;
 }

@@ -19,16 +19,16 @@ export interface Platform {
   /** Without a compressor, the node neither sends nor receives compressed data. */
   readonly compressor?: Compressor;
   /**
-   * Runs `work`. If `work` takes longer than `ms`, the watchdog terminates it and returns false. Without a watchdog, the time limit ends a
-   * handler of a service only when that handler reads the state. With `onPromise`, the watchdog also reports each promise that `work`
+   * Runs `work`. If `work` takes longer than `ms`, the watchdog terminates it and returns false. Without a watchdog, a service's handler that
+   * exceeds its time limit is stopped only when it next reads the state. With `onPromise`, the watchdog also reports each promise that `work`
    * creates, and makes `process.exit` throw during `work`.
    */
   readonly watchdog?:
     | ((ms: number, work: () => void, onPromise?: (promise: Promise<unknown>) => void) => boolean)
     | undefined;
   /**
-   * The used bytes and the limit of the heap, both without the young generation. With them, a paged node stops its state machine before
-   * the changes of one command exhaust the heap.
+   * The used bytes and the limit of the heap, both without the young generation. If they are given, a paged node stops its state machine
+   * before the changes of one command exhaust the heap.
    */
   readonly heap?:
     | {
@@ -48,18 +48,22 @@ export interface Timing {
   /** The interval between a leader's heartbeats. Default 100. */
   readonly heartbeatMs: number;
   /**
-   * The minimum of the random election timeout, after which a follower without a leader campaigns. At least three times `heartbeatMs`.
-   * Default 1,000.
+   * The minimum of the random election timeout, after which a follower without a leader campaigns. It must be at least three times
+   * `heartbeatMs`. Default 1,000.
    */
   readonly electionMinMs: number;
   /** The maximum election timeout. It must exceed `electionMinMs`, or it is refused with `BAD_OPTION`. Default twice `electionMinMs`. */
   readonly electionMaxMs: number;
   /**
-   * A leader steps down if a disk write has been pending for this long, and a quorum of other voters has stored more. If those voters are
-   * slow too, or are healthy but have not stored more, the leader waits up to five times as long. Default `electionMaxMs`.
+   * A leader steps down if one of its disk writes has been pending for this long, and a quorum of other voters has stored more entries than
+   * the leader. If those voters are slow too, or are healthy but have not stored more entries, the leader waits up to five times as long.
+   * Default `electionMaxMs`.
    */
   readonly diskStallMs: number;
-  /** How long a leader holds back a new commit index, hoping to piggyback it on the next entries. Default a twentieth of `heartbeatMs`. */
+  /**
+   * How long a leader waits before it sends a new commit index in a message of its own, instead of with the next entries. Default a twentieth
+   * of `heartbeatMs`.
+   */
   readonly commitDelayMs?: number;
 }
 
@@ -74,7 +78,10 @@ export interface Timing {
  * With leases on, a restarted node grants no vote for `electionMinMs`.
  */
 export interface LeaseOptions {
-  /** At least 0 and below 1. Default 0.1, which makes a lease last 90% of `electionMinMs`. */
+  /**
+   * The fraction by which the rates of the members' monotonic clocks may differ. It must be at least 0 and below 1. Default 0.1, which makes
+   * a lease last 90% of `electionMinMs`.
+   */
   readonly maxDriftRatio?: number;
 }
 
@@ -121,9 +128,9 @@ export interface Limits {
   /** Bytes of recent entries kept in memory. Default 32 MiB. */
   readonly windowBytes: number;
   /**
-   * The maximum number of uncommitted entries in a leader's log; one batch of forwarded commands may exceed it. Further commands wait, and fail with
-   * `OVERLOADED` if the queue cannot be committed before their timeout. The limit shrinks, to no less than 256, if a majority needs more
-   * than 5 seconds to commit that many entries. Default 16,384.
+   * The maximum number of uncommitted entries in a leader's log; one batch of forwarded commands may exceed it. Further commands wait. A
+   * command fails with `OVERLOADED` if the commands ahead of it cannot be committed before its timeout. The limit shrinks, to no less than
+   * 256, if a majority needs more than 5 seconds to commit that many entries. Default 16,384.
    */
   readonly maxUncommitted?: number;
   /** The maximum bytes of uncommitted entries, including 256 bytes of overhead per entry. Default 16 MiB. */

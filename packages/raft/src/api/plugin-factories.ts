@@ -29,7 +29,7 @@ export interface LogStoreContext extends StoreContext {
    * changes anything.
    */
   readonly accept: (groups: readonly GroupId[]) => void;
-  /** Reports the bytes of the log read so far, and the total. */
+  /** The store calls this function while it opens, with the bytes of the log that it has read so far and the total. */
   readonly progress: (done: number, all: number) => void;
 }
 
@@ -39,7 +39,7 @@ export interface CheckpointStoreContext extends StoreContext {
   readonly owner: {
     /** The id of the node that owns the store. */
     readonly node: PeerId;
-    /** The random id of the node's data, which changes only if that data is lost. */
+    /** The random id of the node's stored data. It survives restarts, and changes only if the node starts again without that data. */
     readonly incarnation: Incarnation;
     /** The group whose state the checkpoints hold. */
     readonly group: GroupId;

@@ -29,7 +29,10 @@ export interface CommandPreparer<Command> {
  * turn, the commands of other client sessions overtake it.
  */
 export interface SlowCommandOptions {
-  /** The first machine version with slow commands. Every release that knows this version must be able to apply split commands. */
+  /**
+   * The first version of the state machine in which commands may run as slow commands. Every release that knows this version must be able to
+   * apply split commands.
+   */
   readonly since: number;
   /** The maximum duration of a slow command, in milliseconds. Default: 2,000, or a quarter of the minimum election timeout if that is more. */
   readonly maxMs?: number | undefined;
@@ -62,8 +65,8 @@ export interface MachineFork<Command> {
   /** Runs a command for which the preparer's `wants` returned true, and returns the command to log in its place. */
   prepare(command: Command, context: ApplyContext): Prepared<Command>;
   /**
-   * Runs a slow command. Each call of `next` must return within a few milliseconds, and the last one returns the command to log. If the
-   * fork's `maxMs` is 0, the command has waited too long: it must not run, and its result should tell the caller to try again.
+   * Runs a slow command. Each call of `next` must return within a few milliseconds, and the last one returns the command to log. If the fork
+   * was created with a `maxMs` of 0, the command has waited too long: it must not run, and its result should tell the caller to try again.
    */
   prepareSlowly?(command: Command, context: ApplyContext): Iterator<void, Command>;
   /** Releases the copy. Called once. */

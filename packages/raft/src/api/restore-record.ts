@@ -8,10 +8,10 @@
 export interface RestoreRecord {
   /** The id of the new cluster. The record is ignored if the log belongs to another one. */
   readonly cluster: string;
-  /** The ids of the other nodes that have been members, as of the last call of `update`. It is empty at first. */
+  /** The ids of the other nodes that are or have been members of the new cluster, as of the last call of `update`. It is empty at first. */
   readonly joined: readonly string[];
-  /** Stores a longer list in place of `joined`. It must not throw, and may finish later. */
+  /** Stores the given list, which is longer, in place of the record's `joined`. It must not throw, and may return before the list is stored. */
   update(joined: readonly string[]): void;
-  /** Deletes the record, because the cluster has formed. It is the last call, must not throw, and may finish later. */
+  /** Deletes the record, because the cluster has formed. No other call follows it. It must not throw, and may return before the record is deleted. */
   end(): void;
 }

@@ -24,6 +24,9 @@ export interface MachineFailureStatus {
   readonly at: Cursor;
   /** True if the state machine failed at a command, which can be skipped. False if, for example, the entry needs a newer program. */
   readonly skippable: boolean;
-  /** The index and term of the committed entry that skips the command, or null. Once it is set, the node continues after a restart. */
+  /**
+   * The index and term of the committed entry that skips the command; null if this node knows none. Once it is set, restarting the node lets
+   * it continue past the command.
+   */
   readonly skippedBy: Cursor | null;
 }

@@ -20,7 +20,7 @@ import type { SyncStatus } from './sync.ts';
 export interface GroupStatus {
   /** The id of this node. */
   readonly id: PeerId;
-  /** The id of this node's data directory. It never changes, but a node that restarts with an empty directory gets a new id. */
+  /** The id of this node's data directory. It stays the same across restarts, unless the node restarts with an empty directory. */
   readonly incarnation: Incarnation;
   /** The id of this start of the process. */
   readonly boot: BootNonce;
@@ -62,7 +62,7 @@ export interface GroupStatus {
    * release or are absent. Omitted if there are none.
    */
   readonly settingsBlockedBy?: readonly PeerId[];
-  /** Why it is not yet safe to stop another node, although this node is online; otherwise null. See `when.safe()`. */
+  /** Why it is not yet safe to stop another node, although this node is online. Null if it is safe, or if this node is offline. See `when.safe()`. */
   readonly unsafe?: string | null;
   /** A description of what impairs this node; null if it is healthy. */
   readonly trouble: string | null;
@@ -78,8 +78,8 @@ export interface GroupStatus {
   /** The calls pending on this node: `commands`, their `commandBytes`, and `reads`. */
   readonly pending: PendingStatus;
   /**
-   * `groupTime`, and how far this node's clock is ahead of calendar time (`aheadMs`); null while unknown. Calendar time is `groupTime`,
-   * minus `leadMs` if that is present.
+   * `groupTime`, and how far this node's clock is ahead of calendar time (`aheadMs`). Each of the two is null while unknown. Calendar time is
+   * `groupTime`, minus `leadMs` if that is present.
    */
   readonly clock: ClockStatus;
   /** The state of catching up: the active `session`, the `strategy` and `bytes` of the `last` catch-up, the last `failure`, and `totals` since the start. */
@@ -99,7 +99,7 @@ export interface GroupStatus {
   readonly skipped: readonly SkippedCommand[];
 }
 
-/** Describes a node that has entries to store or to apply, and has finished none for five minimum election timeouts. */
+/** Describes a stalled node. It has entries to store or to apply, and has finished none for at least five times the minimum election timeout. */
 export interface StallStatus {
   /** Whether the node fails to `store` entries, or to `apply` committed ones. If both fail, this is `store`. */
   readonly work: 'store' | 'apply';
@@ -142,9 +142,12 @@ export interface MachineVersionStatus {
 export interface ClockStatus {
   /** Group time now, in milliseconds since 1970; null while this node does not know it. */
   readonly groupTime: number | null;
-  /** How far this node's clock is ahead of calendar time; negative if it is behind. */
+  /** How far this node's clock is ahead of calendar time, in milliseconds; negative if it is behind, and null while unknown. */
   readonly aheadMs: number | null;
-  /** How far group time is ahead of calendar time, because the clocks were once ahead. Absent if the two are equal. */
+  /**
+   * How far group time is ahead of calendar time, in milliseconds, because the voters' clocks were once ahead and have been set back. Absent
+   * if the two are equal.
+   */
   readonly leadMs?: number;
 }
 

@@ -6,7 +6,7 @@ export type AnyStateSync = StateSync<any, any>;
 
 /** The status of catching up on this node. */
 export interface SyncStatus {
-  /** The active session, or null. It is also null during the backoff after all strategies have failed. */
+  /** The active sync session; null if there is none, including during the backoff after all strategies have failed. */
   readonly session: {
     readonly strategy: string;
     /** Set when `strategy` has delegated the session, as `auto-sync` does. It names the chosen strategy, such as `snapshot-sync`. */
@@ -35,7 +35,10 @@ export interface SyncStatus {
     /** The bytes that the strategy fetched, uncompressed. Chunks that this node already had do not count. */
     readonly bytes: number;
   };
-  /** The last strategy's error, once all strategies have failed. It is cleared when the gap in the log is closed or a new gap opens. */
+  /**
+   * The error of the strategy that was tried last, once all strategies have failed; otherwise null. It is cleared when the gap in the log is
+   * closed or a new gap opens.
+   */
   readonly failure: { readonly code: ErrorCode; readonly message: string; readonly strategy: string } | null;
   /** The totals since the group was joined. */
   readonly totals: SyncTotals;

@@ -24,9 +24,9 @@ export interface TopicPeer extends TopicInterest {
 
 /** Receives the messages of other members, in the order in which each has sent them. */
 export interface TopicListener {
-  /** The payload is a view of the receive buffer. Members that run release 0.4.0 or older send no `id`. */
+  /** Called for each message. The payload is a view of the receive buffer, not a copy. Members that run release 0.4.0 or older send no `id`. */
   message(topic: string, payload: Uint8Array, id?: TopicMessageId): void;
-  /** Called when a member has dropped messages for this node on these topics; null stands for any topic. */
+  /** Called when a member has dropped messages for this node on these topics. Null means that the dropped messages may belong to any topic. */
   lost(topics: readonly string[] | null): void;
   /** Called when a member's announcements have changed. */
   announced?(peer: TopicPeer): void;
@@ -51,11 +51,11 @@ export interface GroupTopics {
   /** Returns the connected members. Members that run release 0.2.0 or older have no subscribers, and are left out. */
   peers(): readonly TopicPeer[];
   /**
-   * Calls `done` once no member's queue is congested, which may be at once. Once a member has stayed congested for `timeoutMs`, later
-   * calls do not wait for it.
+   * Calls `done` once none of this node's send queues to the members is congested, which may be at once, or else after `timeoutMs`. Later
+   * calls do not wait for a queue that was still congested at that timeout.
    */
   whenUncongested(timeoutMs: number, done: () => void): void;
-  /** True while any member's queue is congested, however long it has been. */
+  /** True while this node's send queue to any member is congested, even if `whenUncongested` no longer waits for that queue. */
   readonly hasBacklog?: boolean;
   /** Calls `done` once the connected members have acknowledged all messages, or after `timeoutMs`. */
   whenFlushed(timeoutMs: number, done: () => void): void;

@@ -36,11 +36,11 @@ export interface When {
   /** Resolves when this node is not online, as {@link When.online} defines it. */
   offline(options?: CallOptions): Promise<void>;
   /**
-   * Resolves when this node is online and it is safe to stop another one. For a member with a disk, that is the same as `online`. A node
+   * Resolves when this node is online and it is safe to stop another node. For a member with a disk, that is the same as `online`. A node
    * that is ephemeral or has lost its disk must first become a voter, or be a caught-up learner while every voter responds.
    */
   safe(options?: CallOptions): Promise<void>;
-  /** Resolves with the position's `{ index, term }` once it has reached an index, or the end of a range. */
+  /** Resolves with the `{ index, term }` of `position` once that position is at or beyond `index`. If `index` is a range, its last index counts. */
   reaches(position: Position, index: Reached, options?: CallOptions): Promise<Cursor>;
   /** Resolves with the new `{ index, term }` at the next change of a position. Only `log` can move back. */
   changed(position: Position, options?: CallOptions): Promise<Cursor>;

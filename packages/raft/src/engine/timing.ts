@@ -34,7 +34,7 @@ export function withTimingDefaults(given: Partial<ElectionTiming>): ElectionTimi
   return { heartbeatMs, electionMinMs, electionMaxMs };
 }
 
-/** Returns the first rule that the values break once the defaults are filled in, or null. */
+/** Fills in the defaults, and returns the first rule that the timeouts break; null if they break none. */
 export function findTimingConflict(given: Partial<ElectionTiming>): TimingConflict | null {
   const { heartbeatMs, electionMinMs, electionMaxMs } = withTimingDefaults(given);
   if (electionMinMs < 3 * heartbeatMs) {
@@ -48,7 +48,10 @@ export function findTimingConflict(given: Partial<ElectionTiming>): TimingConfli
   return null;
 }
 
-/** Returns the factor for limits that were chosen for the default election timeout. They grow with a longer timeout, and never shrink. */
+/**
+ * Returns the factor by which to scale time limits that were chosen for the default election timeout. It is `electionMinMs` divided by its
+ * default, but at least 1.
+ */
 export function timingScale(electionMinMs: number = DEFAULT_ELECTION_MIN_MS): number {
   return Math.max(1, electionMinMs / DEFAULT_ELECTION_MIN_MS);
 }

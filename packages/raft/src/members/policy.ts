@@ -6,8 +6,8 @@ import type { MemberChange } from '../engine/membership/membership.ts';
 /** Options for {@link autopilot}. */
 export interface AutopilotOptions {
   /**
-   * The maximum number of voters. An even number is refused with `BAD_OPTION`. Further nodes stay learners. The group's target number of
-   * voters overrides this option. Default 5.
+   * The maximum number of voters. Nodes beyond this number stay learners. An even number is refused with `BAD_OPTION`. The group's target
+   * number of voters overrides this option. Default 5.
    */
   readonly maxVoters?: number;
   /** How long a learner must keep up before it is promoted, in milliseconds. Default 2,000. */
@@ -21,16 +21,18 @@ export interface AutopilotOptions {
 /**
  * The default membership policy:
  *
- * - Learners that keep up are promoted, as long as the number of voters stays odd and every voter responds. A sole ephemeral voter also
- *   gets a second voter.
- * - A silent voter swaps roles with a learner: after `promoteAfterMs` if it is ephemeral or stopped cleanly, else after `replaceAfterMs`.
+ * - Learners that keep up are promoted, as long as the number of voters stays odd and every voter responds. If the only voter is
+ *   [ephemeral](docs/reference/members.md#durable-and-ephemeral-members), a second voter is allowed too.
+ * - A silent (unresponsive) voter swaps roles with a learner: after `promoteAfterMs` if the voter is ephemeral or stopped cleanly, else after
+ *   `replaceAfterMs`.
  * - Durable members outrank ephemeral ones: they are promoted first, and keep their votes during a restart. A durable learner takes over
  *   the vote of an ephemeral voter.
  * - Silent voters are demoted while the group has more voters than its target. An ephemeral voter that stopped cleanly is demoted even if
  *   the group then has fewer voters than its target.
  * - A node that lost its disk replaces its old incarnation once it has caught up.
- * - Silent observers and ephemeral learners are removed.
- * - A stalled member is never promoted or removed. A stalled voter counts as lost after `replaceAfterMs`.
+ * - Observers and ephemeral learners are removed if they stay silent.
+ * - A [stalled](docs/reference/members.md#stalled-members) member is never promoted or removed. After `replaceAfterMs`, a stalled voter is
+ *   treated like a silent one.
  *
  * @throws SmaltiError `BAD_OPTION` if `maxVoters` is even, because one voter fewer tolerates as many failures.
  */

@@ -23,7 +23,7 @@ export interface ArchivedEntries {
 }
 
 /**
- * Copies archived entries into the log of a new cluster, where they are committed. If an operator later skipped one of the copied
+ * Copies archived entries into the log of a new cluster, in which they count as committed. If an operator later skipped one of the copied
  * commands, that skip entry is appended too. Otherwise the new cluster's state machine would fail at that command.
  *
  * @param log a log that was reset to the result of {@link continueFromCheckpoint} for the checkpoint. After an error, it must be discarded.

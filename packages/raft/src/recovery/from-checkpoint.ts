@@ -37,7 +37,10 @@ export interface Founder {
   readonly member: Member;
 }
 
-/** The data to store in a directory, so that it starts a new cluster with an existing state. */
+/**
+ * The checkpoint, genesis entry and hard state with which a node bootstraps a new cluster from an existing state. Store them in the node's
+ * data directory before the node starts.
+ */
 export interface Founding {
   /** The agreed manifest. Commit it once the snapshot store has both `parts` and the old checkpoint's chunks. */
   readonly manifest: Manifest;
@@ -66,8 +69,8 @@ export function bootstrapFromCheckpoint(old: CheckpointRoot, founder: Founder, h
 }
 
 /**
- * Like {@link bootstrapFromCheckpoint}, for a log that continues after the checkpoint. The term is kept, because entries of that term may follow. Client
- * sessions are kept too, because no applied command is missing. The function is pure.
+ * Like {@link bootstrapFromCheckpoint}, for a log that continues after the checkpoint. The new cluster keeps the checkpoint's term, because
+ * entries of that term may follow. Client sessions are kept too, because no applied command is missing. The function is pure.
  *
  * @throws SmaltiError `STORAGE_RANGE` if the checkpoint is not a group's.
  */

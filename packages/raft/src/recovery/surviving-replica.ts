@@ -35,8 +35,8 @@ export interface SurvivingReplica {
   /** Group time of the last entry, in milliseconds. */
   readonly time: number;
   /**
-   * Entries up to here are known to be committed. Later ones may also have been committed and acknowledged. If this index exceeds
-   * `last`, the entries between were in a checkpoint that is now damaged, and are lost.
+   * Entries up to and including this index are known to be committed. Later ones may also have been committed and acknowledged. If this index
+   * exceeds `last`, the entries between were in a checkpoint that is now damaged, and are lost.
    */
   readonly committed: Index;
   /** The highest term that the node has seen. If it exceeds the last entry's term, another node may have led since. */

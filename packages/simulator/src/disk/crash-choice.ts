@@ -18,8 +18,8 @@ export interface CrashItem {
 }
 
 /**
- * Decides which unsynced state survives a power loss. Each item has `options` outcomes, from 0 (the state at the last sync) to
- * `options - 1` (the newest).
+ * Decides which unsynced state survives a power loss. For each unsynced item, `options` is the number of possible outcomes. They are numbered
+ * from 0 (the state at the last sync) to `options - 1` (the newest).
  */
 export type CrashChoice = (
   | { /** Decides each item randomly. */ readonly random: SimRandom }

@@ -40,7 +40,7 @@ export interface SimDiskOptions {
   readonly random?: SimRandom;
   /** Returns an operation's duration in milliseconds. The default is random: 0.1 to 1 for a sync, and 0.01 to 0.1 otherwise. */
   readonly latency?: (operation: DiskOperation) => number;
-  /** The total size of all blocks, in bytes. The default is unlimited. */
+  /** The number of bytes that the disk can hold, counted in allocated blocks. The default is unlimited. */
   readonly capacity?: number;
   /**
    * Models a copy-on-write file system such as btrfs: overwrites temporarily need free space, and so does each new directory
@@ -149,9 +149,9 @@ export class SimDisk implements Disk {
   }
 
   /**
-   * Calls `listener` before each operation, and again between its effect and its callback. Returns a function that unsubscribes. The
-   * listener may crash the node, or crash this disk if the disk belongs to no node. An operation at the `submitted` stage then counts as
-   * in flight.
+   * Calls `listener` before each operation, and again between its effect and its callback. Returns a function that unsubscribes. The listener
+   * may crash the node, or crash this disk if the disk belongs to no node. If it does so at the `submitted` stage, the crash treats the
+   * operation as in flight.
    */
   onOperation(listener: (operation: DiskOperation, stage: DiskStage) => void): () => void {
     this.#listeners.add(listener);
@@ -163,7 +163,7 @@ export class SimDisk implements Disk {
     this.#faults.plan(fault);
   }
 
-  /** The number of planned faults that are not exhausted. */
+  /** The number of faults, planned with `fail`, that can still make an operation fail. */
   get plannedFaults(): number {
     return this.#faults.left;
   }
@@ -233,7 +233,7 @@ export class SimDisk implements Disk {
   }
 
   /**
-   * Flips bits of one byte of a file, in the cache and on the disk.
+   * XORs the byte at `offset` of a file with `xor`, both in the cache and on the disk.
    * @throws DiskError `missing`.
    */
   corrupt(path: string, offset: number, xor = 1): void {
@@ -265,8 +265,7 @@ export class SimDisk implements Disk {
   }
 
   /**
-   * Returns an independent copy of this disk, including unsynced changes, that no process is using. Operations in flight are not
-   * copied.
+   * Returns an independent copy of this disk, including unsynced changes. No process is using the copy. Operations in flight are not copied.
    */
   clone(host: DiskHost = this.#host, options: SimDiskOptions = {}): SimDisk {
     const copy = new SimDisk(host, {
@@ -281,8 +280,8 @@ export class SimDisk implements Disk {
   }
 
   /**
-   * Opens an existing file or creates a new one, according to `mode`, and passes it to `done`. It fails with `missing` or `exists`
-   * otherwise.
+   * Opens an existing file or creates a new one, according to `mode`, and passes it to `done`. It fails with `missing` if the file to open
+   * does not exist, and with `exists` if the file to create already exists.
    */
   open(path: string, mode: OpenMode, done: DiskCallback<DiskFile>): void {
     this.#defaultView.open(path, mode, done);

@@ -56,7 +56,7 @@ export class HistoryRecorder<Input, Output> {
     };
   }
 
-  /** Returns the operations so far, in call order. Those without a result are open. */
+  /** Returns the operations so far, in call order. An operation without a result is *open*: it may take effect at any later time, or never. */
   history(): Operation<Input, Output>[] {
     return this.#operations
       .filter(({ settled }) => settled !== 'failed')

@@ -24,7 +24,7 @@ export interface Violation<Input, Output> {
 export type LinearizabilityVerdict<Input, Output> =
   | { readonly outcome: 'linearizable'; readonly steps: number }
   | Violation<Input, Output>
-  /** The budget ran out on the partition with these keys, and no violation was found in the others. */
+  /** The search reached its `budget` of steps on the partition with these keys, and found no violation in the other partitions. */
   | { readonly outcome: 'unknown'; readonly keys: readonly string[]; readonly steps: number };
 
 /** The options of {@link checkLinearizability}. */
@@ -36,9 +36,9 @@ export interface LinearizabilityOptions {
 const DEFAULT_STEP_BUDGET = 1_000_000;
 
 /**
- * Checks whether a history is linearizable: whether each operation can be given one instant between its call and its return, such
- * that the model allows the resulting order. Two operations are concurrent if one is called at the time the other returns. The
- * order of `history` does not matter.
+ * Checks whether a history is linearizable: whether each operation can be given one instant between its call and its return, such that the
+ * model allows the resulting order. Two operations count as concurrent even if one is called at exactly the time at which the other returns.
+ * The order of `history` does not matter.
  *
  * @throws InvariantError if an operation returned before it was called, or has an output but never returned.
  */

@@ -20,8 +20,8 @@ export interface SequentialModel<State extends NonNullable<unknown>, Input, Outp
    */
   keysOf?(input: Input): readonly string[] | undefined;
   /**
-   * Returns true if the operation changes no state whenever it has this output. For an `undefined` output, returns true if the
-   * operation never changes any state. This makes the check much faster.
+   * Returns true if the operation leaves the state unchanged in every case in which it has this output. For an `undefined` output, returns
+   * true if the operation never changes any state. This makes the check much faster.
    */
   readOnly?(input: Input, output: Output | undefined): boolean;
   /** Returns equal strings for equivalent inputs. Only one of several equivalent open operations is tried at a time. */

@@ -69,8 +69,8 @@ interface Direction {
 /**
  * The network between the nodes of a simulation, with latency, bandwidth, one-way and two-way cuts, and loss.
  *
- * Like TCP, it never leaves a gap in a stream. A message sent across a cut is lost, and so is every later message in that
- * direction, until the connection is reset after `detectionMs`. A cut that heals before any message is lost has no effect.
+ * Like TCP, it never leaves a gap in a stream. A message sent across a cut is lost, and so is every later message in that direction until the
+ * connection is reset. The reset happens after `detectionMs`. A cut that heals before any message is lost has no effect.
  */
 export class SimNetwork implements Medium {
   /** The time until a connection is reset after a loss or a cut, in milliseconds. */
@@ -260,8 +260,8 @@ export class SimNetwork implements Medium {
   }
 
   /**
-   * Resets the connection while the next message in this direction is in flight. `at` is the elapsed fraction of its transit
-   * time, from 0 to below 1. The whole message is lost.
+   * Resets the connection while the next message in this direction is in flight. `at` is the fraction of that message's transit time after
+   * which the reset happens, from 0 to below 1. The whole message is lost.
    */
   resetInFrame(from: string, to: string, at: number): void {
     invariant(at >= 0 && at < 1, `a reset at ${at} of a frame`);

@@ -6,7 +6,7 @@ import type { SimRandom } from '../random/sim-random.ts';
 import type { Simulation } from '../time/simulation.ts';
 import { SimProcess } from './sim-process.ts';
 
-/** The error of a node's wall clock. Both fields may be changed at any time. */
+/** The offset and drift by which a node's wall clock deviates from the true time. Both fields may be changed at any time. */
 export interface WallClock {
   /** The milliseconds by which the clock is ahead, or behind if negative. */
   offset: number;
@@ -41,7 +41,7 @@ export interface SimPorts {
 export class SimNode {
   /** Identifies the node in the simulation. */
   readonly name: string;
-  /** The error of this node's wall clock, which a test may change. */
+  /** The offset and drift of this node's wall clock, which a test may change. */
   readonly wall: WallClock = { offset: 0, drift: 0 };
   /** The node's disk, with fault injection. It outlives the node's processes. */
   readonly disk: SimDisk;

@@ -10,7 +10,7 @@ import { EventQueue, type QueuedEvent } from './event-queue.ts';
 export interface SimulationOptions {
   /** The same program with the same seed produces the same run. The default is 1. */
   readonly seed?: number | string;
-  /** The true wall clock at the start, in milliseconds since 1970. The default is 2030-01-01. */
+  /** The time that a wall clock without error shows at the start, in milliseconds since 1970. The default is 2030-01-01. */
   readonly wallStart?: number;
   /**
    * The number of microtask turns that `run`, `runUntil` and `settle` allow between two events. A longer promise chain continues
@@ -55,7 +55,7 @@ export class Simulation {
   readonly random: SimRandom;
   /** The simulated network between the nodes. */
   readonly network: SimNetwork;
-  /** The true wall clock at virtual time 0. */
+  /** The time that a wall clock without error shows at virtual time 0, in milliseconds since 1970. */
   readonly wallStart: number;
 
   readonly #queue = new EventQueue();
@@ -163,7 +163,7 @@ export class Simulation {
     for (let i = 0; i < this.#microtaskTurns; i++) await RESOLVED;
   }
 
-  /** Runs all events up to and including `untilMs`, with microtasks between them, and advances the time to `untilMs`. */
+  /** Runs all events up to and including the virtual time `untilMs`, with microtasks between them, and advances the time to `untilMs`. */
   async run(untilMs: number): Promise<void> {
     await this.settle();
     while (this.nextAt <= untilMs) {
@@ -173,14 +173,14 @@ export class Simulation {
     this.#now = Math.max(this.#now, untilMs);
   }
 
-  /** Runs for another `durationMs` milliseconds. */
+  /** Runs for another `durationMs` milliseconds of virtual time. */
   async runFor(durationMs: number): Promise<void> {
     await this.run(this.#now + durationMs);
   }
 
   /**
-   * Runs until `predicate` holds, checking it after each event. Returns false if it does not hold within `limitMs`, or if no
-   * events are left.
+   * Runs until `predicate` holds, checking it after each event. Returns true once it holds, and false if it does not hold within `limitMs` of
+   * virtual time, or if the events run out first.
    */
   async runUntil(predicate: () => boolean, limitMs: number): Promise<boolean> {
     const end = this.#now + limitMs;
@@ -194,7 +194,7 @@ export class Simulation {
   }
 
   /**
-   * Runs until `work` settles, and returns its result. Calls may overlap, and are then driven together.
+   * Runs until `work` settles, and returns its result. Calls of this method may overlap, and then share one run of the events.
    *
    * @throws Error if `work` does not settle within `limitMs` of virtual time (one minute by default), or no events are left. A
    * rejection of `work` is passed on.

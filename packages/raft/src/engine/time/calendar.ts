@@ -65,7 +65,7 @@ function slowestClockOffset({ clocks }: Core, own: number): number {
   return slowest;
 }
 
-/** A change of the lead of group time over calendar time, in milliseconds. */
+/** A change in the *lead*, which is how far group time is ahead of calendar time, in milliseconds. */
 export interface CalendarLeadChange {
   readonly leadMs: number;
   /** The lead before this change. It gives the calendar time of the earlier entries, even if the tick that set that lead is compacted. */
@@ -87,7 +87,10 @@ export function decodeCalendarLead(payload: Uint8Array): number | null {
   return readSafeInteger(new DataView(payload.buffer, payload.byteOffset), JUMP_BYTES);
 }
 
-/** Returns the change of the lead in a tick's payload; null if it has none. */
+/**
+ * Decodes the payload of a tick entry. Returns the change in how far group time is ahead of calendar time, or null if the tick records no
+ * such change.
+ */
 export function decodeCalendarLeadChange(payload: Uint8Array): CalendarLeadChange | null {
   const [leadMs, previousMs] = [
     decodeCalendarLead(payload),
