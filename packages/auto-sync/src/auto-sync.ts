@@ -6,7 +6,7 @@ import { AutoSyncSession } from './session.ts';
 /** The options of `autoSync`. They do not affect the group id. */
 export interface AutoSyncOptions {
   /**
-   * How this node's sessions choose a strategy: the one that transfers the fewest bytes, or the first one that is possible. Default:
+   * How this node's sessions choose a strategy: the one that transfers the fewest bytes, or the first one in the list that can be used. Default:
    * `cheapest`.
    */
   readonly choose?: 'cheapest' | 'first';
@@ -19,11 +19,12 @@ export interface AutoSyncOptions {
 }
 
 /**
- * Combines several sync strategies into one that chooses between them by estimated cost. The given strategies are its *children*, and
- * every node serves all of them. The combined signature includes the signature of each child, so two nodes can use the combined strategy
- * together only if they have the same children.
+ * Combines several sync strategies into one that chooses between them by estimated cost. The given strategies are its *children*, and every
+ * node runs the providers of all of them. The combined signature includes the signature of each child, so two nodes can use the combined
+ * strategy together only if they have the same children.
  *
- * @param strategies the children in order of preference, which breaks ties. The order does not affect the group id.
+ * @param strategies the children in order of preference. Of two children with equal cost, the earlier one is chosen. The order does not
+ *   affect the group id.
  * @throws SmaltiError `BAD_OPTION` if the list is empty or has more than 16 items, an item is not a strategy, two strategies have the same
  * name, or the value of `choose` is unknown.
  *

@@ -7,7 +7,7 @@ export type AnyStrategy = StateSync<any, any>;
 
 /** A message of one of the wrapped strategies. */
 export interface ChildMessage {
-  /** The index of the strategy, in name order. */
+  /** The position of the strategy among the wrapped strategies, when they are sorted by name. */
   readonly child: number;
   readonly message: unknown;
 }

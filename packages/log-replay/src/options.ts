@@ -5,8 +5,8 @@ export interface LogReplayOptions {
   /** The maximum number of entries per request. Default: 2,000. Range: 1 to 65,536. */
   readonly batchEntries?: number;
   /**
-   * The maximum bytes of entries per response, requested or served. A single entry may exceed it, and the transport's message limit may
-   * lower it. Default: 1 MiB. Range: 1 KiB to 64 MiB.
+   * The maximum bytes of entries per response, both in the responses that this node requests and in those that it sends. A response with a
+   * single entry may be larger, and the transport's message limit may lower the maximum. Default: 1 MiB. Range: 1 KiB to 64 MiB.
    */
   readonly batchBytes?: number;
   /**
@@ -17,8 +17,8 @@ export interface LogReplayOptions {
   /** The maximum number of requests in flight per peer. Default: 4. Range: 1 to 64. */
   readonly requestsPerPeer?: number;
   /**
-   * The maximum wait for a response to start arriving, in milliseconds. The requests of a peer that is silent for an election timeout are
-   * reassigned sooner. Default: 25,000. Range: 100 to 600,000.
+   * The maximum wait for a response to start arriving, in milliseconds. If a peer is silent for an election timeout, the requests that were
+   * sent to it go to other peers sooner. Default: 25,000. Range: 100 to 600,000.
    */
   readonly fetchTimeoutMs?: number;
   /**

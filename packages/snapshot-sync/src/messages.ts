@@ -61,7 +61,10 @@ export interface Fetch {
   readonly maxBytes: number;
 }
 
-/** A prefix of the requested chunks, in request order. An empty byte array in place of a chunk means that the peer lacks that chunk. */
+/**
+ * A response with some or all of the requested chunks, from the first one on, in request order. An empty byte array in place of a chunk means
+ * that the peer lacks that chunk.
+ */
 export interface ChunksMessage {
   readonly type: 'parts';
   readonly nonce: number;

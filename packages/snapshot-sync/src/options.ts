@@ -4,21 +4,21 @@ import { checkIntegerOptions, type EntrySettings, type OptionBounds } from '@sma
 export interface SnapshotSyncOptions {
   /**
    * The memory limit in bytes for chunks and their names on their way to the store, and later for entries on their way to the log.
-   * Requests pause while a quarter of this limit is received but not yet durable. After a crash, a node therefore refetches at most that
-   * much, plus what was in flight. Default: 32 MiB. Range: 64 KiB to 1 GiB.
+   * Requests pause while the bytes that are received but not yet durable reach a quarter of this limit. After a crash, a node therefore
+   * refetches at most that quarter, plus what was in flight. Default: 32 MiB. Range: 64 KiB to 1 GiB.
    */
   readonly windowBytes?: number;
   /**
-   * The maximum bytes of chunks or entries per response, requested or served. A larger chunk is sent alone, and the transport's message
-   * limit may lower the value. Requests to a peer start smaller, and grow while it responds quickly. Default: 1 MiB. Range: 4 KiB to 16
-   * MiB.
+   * The maximum bytes of chunks or entries per response, both in the responses that this node requests and in those that it sends. A larger
+   * chunk is sent alone, and the transport's message limit may lower the value. Requests to a peer start smaller, and grow while it responds
+   * quickly. Default: 1 MiB. Range: 4 KiB to 16 MiB.
    */
   readonly batchBytes?: number;
   /** The maximum number of requests in flight per peer. Default: 4. Range: 1 to 64. */
   readonly requestsPerPeer?: number;
   /**
-   * The maximum wait for a response to start arriving, in milliseconds. The requests of a peer that is silent for an election timeout are
-   * reassigned sooner. Default: 25,000. Range: 100 to 600,000.
+   * The maximum wait for a response to start arriving, in milliseconds. If a peer is silent for an election timeout, the requests that were
+   * sent to it go to other peers sooner. Default: 25,000. Range: 100 to 600,000.
    */
   readonly fetchTimeoutMs?: number;
   /**

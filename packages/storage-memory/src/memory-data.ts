@@ -2,7 +2,7 @@ import type { GroupId, StoreIdentity } from '@smalti/core';
 import type { LogState } from '@smalti/core/storage';
 
 /**
- * The contents of a memory store. This object takes the place of a data directory. To test a restart, pass it to the node's next store.
+ * The contents of an in-memory log store. This object takes the place of a data directory. To test a restart, pass it to the node's next store.
  * A store created without it behaves like a node that has lost its disk.
  */
 export interface MemoryData {
@@ -10,7 +10,7 @@ export interface MemoryData {
   readonly identity: StoreIdentity;
   /** Each group's log state after all completed changes. */
   readonly groups: Map<GroupId, LogState>;
-  /** The node's own metadata. */
+  /** The bytes of the node's rollback-detection record (`LogStore.record`). */
   record?: Uint8Array;
   /** True while a store is using this data. */
   inUse: boolean;

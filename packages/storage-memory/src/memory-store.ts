@@ -41,11 +41,11 @@ const DESCRIPTOR: PluginDescriptor = Object.freeze({
 
 /**
  * Creates an in-memory log store, for tests and for groups that need not outlive their processes. It meets the whole contract
- * except durability, and declares `durable: false`. Its {@link MemoryStore.data} lasts as long as it is referenced.
+ * except durability, and declares `durable: false`. Its contents, {@link MemoryStore.data}, last as long as that object is referenced.
  *
  * To use it in `openSmalti` or `composeNode`, pass `plugins: { logStore: memoryStore, checkpointStore: MemorySnapshotStore }`.
  *
- * @throws SmaltiError `STORAGE_FOREIGN` if the data belongs to another node, `STORAGE_LOCKED` if another store is using it.
+ * @throws SmaltiError `STORAGE_FOREIGN` if `options.data` belongs to another node, `STORAGE_LOCKED` if another store is using that data.
  */
 export function memoryStore(options: MemoryStoreOptions): MemoryStore {
   return new MemoryStore(options);

@@ -45,8 +45,8 @@ export interface OpenWal {
   /** Overrides the store's default settings. */
   readonly options?: WalOptions;
   /**
-   * Called with the groups of a verified directory, before anything in it is changed. Throw to refuse the directory. Not called
-   * for an empty directory.
+   * Called with the ids of the groups that have a log in the directory, after the directory is verified and before anything in it is changed.
+   * Throw to refuse the directory. Not called for an empty directory.
    */
   readonly accept?: (groups: readonly GroupId[]) => void;
   /** Called while the log is being read, with the bytes read so far and the total. */
@@ -69,7 +69,7 @@ export interface OpenWal {
  * - `STORAGE_FAILED`: the device failed.
  * - `BAD_OPTION`: an option is invalid.
  *
- * Only `STORAGE_FULL` and `STORAGE_FAILED` can occur after the directory has been changed.
+ * With any code other than `STORAGE_FULL` and `STORAGE_FAILED`, the call has changed nothing in the directory.
  */
 export function openWal(given: OpenWal): Promise<LogStore>;
 /** Opens the store with a callback. Simulations use this form because they run synchronously and cannot await promises. */

@@ -31,7 +31,7 @@ export interface AsyncSessionContext<Machine extends AnyStateMachine, Message>
   extends Readonly<InheritedContext<Machine, Message>> {
   /** Resolves when the entries are durable. Rejects with `SYNC_REFUSED` or with a fault of the storage. */
   append(entries: readonly Entry[]): Promise<void>;
-  /** Resolves when the checkpoint has replaced the state. */
+  /** Installs a checkpoint, and resolves when it has replaced this node's replicated state. */
   install(anchor: Anchor): Promise<void>;
   /** The promise form of `log.read`. */
   read(first: Index, last: Index, maxBytes: number): Promise<readonly Entry[]>;

@@ -21,7 +21,8 @@ const TASK_TAG = 'session';
 
 /**
  * Creates a sync session from one async function, for use in `StateSync.createSession`. The function must resolve to the durable end of the
- * local log. If it throws, the session fails with `CANNOT_SYNC`. An error with any other code becomes the `cause` of that failure.
+ * local log. If the function throws, the session fails with `CANNOT_SYNC`. A thrown error that does not itself have that code becomes the
+ * `cause` of the failure.
  *
  * If the runtime ends the session, the signal is aborted and the context's pending promises reject.
  *

@@ -14,9 +14,9 @@ export interface Choice {
 }
 
 /**
- * Returns the least-loaded peer that can take another request, or null. `lastResort` is chosen only if all others are at their limit,
- * and gets one request at a time while others can serve. That peer's load thus stays low, but it still helps when only two peers can
- * serve.
+ * Returns the peer with the fewest requests in flight that can take another, or null if none can. `lastResort` is chosen only if no other
+ * peer can take the request, and gets one request at a time while `servers` lists other peers. The load of `lastResort` thus stays low, but
+ * it still helps when only two peers can serve.
  */
 export function choosePeer({ servers, lastResort, limit, inFlight, except }: Choice): PeerId | null {
   let chosen: PeerId | null = null;

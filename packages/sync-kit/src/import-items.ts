@@ -46,7 +46,7 @@ const LEASE_MS = 60_000;
  * @param context the context of an `asyncSession`.
  * @param anchor the value of `context.anchor` when the transfer began.
  * @param rootChunk the chunk named `anchor.root`, which lists the sections and their hashes.
- * @param sections every section of the root, even an empty one, in any order. A `Map` will do. Each is read to its end before the next is
+ * @param sections every section of the root, even an empty one, in any order. A `Map` will do. Each section is read to its end before the next is
  *   requested, so all may come from one stream.
  * @throws SmaltiError `SYNC_REFUSED` if the anchor is not agreed, the root chunk does not match it, or a section is missing, unknown,
  *   repeated, out of order or has another hash. If a section is at fault, `details.section` names it. Nothing is installed, and the

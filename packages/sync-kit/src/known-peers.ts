@@ -1,7 +1,10 @@
 import { backoffMs, type PeerId, type PeerIdentity } from '@smalti/core';
 import { holds, type Span } from './span.ts';
 
-/** The backoff policy for failing peers. Times are in milliseconds, and double with each failure until a good response. */
+/**
+ * The backoff policy for failing peers. Times are in milliseconds. A peer's backoff doubles with each failure, until the peer sends a valid
+ * response.
+ */
 export interface PeerPolicy {
   /** The initial backoff for a peer that was slow or overloaded. */
   readonly slowRestMs: number;
@@ -92,7 +95,7 @@ export class KnownPeers {
     this.#update(id, { available, reportedAt: now });
   }
 
-  /** Records the range that the peer reported instead of serving a request, and schedules it to be asked again. */
+  /** Records the range that the peer reported when it declined a request, and schedules the peer to be asked for its range again. */
   corrects(id: PeerId, available: Span | null): void {
     this.#update(id, { available, askAgain: true });
   }
@@ -114,7 +117,7 @@ export class KnownPeers {
     this.#backOff(record, now, this.#policy.slowRestMs, false);
   }
 
-  /** Records an invalid response. Returns true if the peer is now barred, and used only if no other is available. */
+  /** Records an invalid response. Returns true if the peer is now barred, which means that it is used only if no other peer is available. */
   wrong(id: PeerId, now: number): boolean {
     const record = this.#records.get(id);
     if (record === undefined) return false;
@@ -135,12 +138,12 @@ export class KnownPeers {
     return this.#records.get(id)?.share ?? 1;
   }
 
-  /** Returns the range that the peer last reported, or null. */
+  /** Returns the range that the peer last reported, or null if it has nothing or no range is known. */
   available(id: PeerId): Span | null {
     return this.#records.get(id)?.available ?? null;
   }
 
-  /** Returns when the peer last reported its range, or null. */
+  /** Returns when the peer last reported its range, or null if no report is recorded. */
   saidAt(id: PeerId): number | null {
     return this.#records.get(id)?.reportedAt ?? null;
   }
@@ -154,8 +157,9 @@ export class KnownPeers {
   }
 
   /**
-   * Returns the peers to ask for `position`. Peers without a recent failure are preferred. Next come slow peers that have reported their
-   * range since their backoff began, and last come barred peers whose backoff has ended.
+   * Returns the connected peers to ask for `position`: those that have it and whose status is `good`. If there are none, it returns the slow
+   * peers that have reported their range since their backoff began. If there are none of those either, it returns the barred peers whose
+   * backoff has ended.
    */
   servers(position: number, now: number): readonly PeerId[] {
     const having = [...this.#records].filter(
@@ -186,7 +190,7 @@ export class KnownPeers {
     });
   }
 
-  /** Returns when the next backoff ends, or null. */
+  /** Returns when the next backoff of a connected peer ends, or null if no connected peer is in a backoff. */
   nextRestEnd(now: number): number | null {
     const ends = [...this.#records.values()]
       .filter(({ bonded }) => bonded)

@@ -10,12 +10,12 @@ export interface Request {
   /** The maximum size of the response. */
   readonly bytes: number;
   readonly sentAt: number;
-  /** The id of the request that this one hedges, or null. */
+  /** The id of the slow request that this one duplicates (hedges), or null if this is an original request. */
   readonly hedgeOf: number | null;
 }
 
 export interface RequestTimeouts {
-  /** How long a peer may be silent, in milliseconds, before its requests are given to others. */
+  /** How long a peer may be silent, in milliseconds, before the requests that were sent to it time out and go to other peers. */
   readonly silenceMs: number;
   /** The maximum wait for any request, in milliseconds. */
   readonly capMs: number;
@@ -31,9 +31,10 @@ const MIN_FAST_RESPONSE_BYTES = 64 * 1024;
 /**
  * Tracks unanswered requests. Ids are unique within the table and start at 1.
  *
- * Requests time out when their peer is silent, not when it is slow: each response extends the deadline of that peer's other requests. A
- * timed-out request becomes `late`. It stops counting as in flight, but its response is still accepted within `capMs`, so that a slow link
- * makes progress. While a slow message from a peer is arriving, none of its requests times out: see {@link RequestTable.arriving}.
+ * Requests time out when their peer is silent, not when it is slow: each response extends the deadline of the other requests to that peer. A
+ * timed-out request becomes `late`. It stops counting as in flight, but its response is still accepted until `capMs` after the request was
+ * sent, so that a slow link makes progress. While a slow message from a peer is arriving, none of its requests times out: see
+ * {@link RequestTable.arriving}.
  */
 export class RequestTable {
   readonly #timeouts: RequestTimeouts;
@@ -150,7 +151,7 @@ export class RequestTable {
     return dropped;
   }
 
-  /** Returns the requests that are slow enough to hedge, oldest first. */
+  /** Returns the requests that are slow enough to hedge (to send to a second peer as well), oldest first. */
   worthHedging(now: number): Request[] {
     const after = this.#hedgeDelayMs();
     return this.live.filter(
@@ -171,7 +172,7 @@ export class RequestTable {
     return now - sentAt >= this.#timeouts.capMs && !others.some((other) => wasSlow(other, sentAt));
   }
 
-  /** Returns the next time at which a request times out or becomes worth hedging, or null. */
+  /** Returns the next time at which a request times out or becomes worth hedging, or null if no request is in flight. */
   nextAt(now: number): number | null {
     const after = this.#hedgeDelayMs();
     let next: number | null = null;

@@ -113,7 +113,7 @@ export class RunAssembler<Item> {
     this.#heldBytes -= run.bytes;
   }
 
-  /** Frees the budget of a taken run, once the run is stored or abandoned. */
+  /** Stops counting the bytes of a taken run towards the limit. Call it once the run is stored or abandoned. */
   release(bytes: number): void {
     this.#takenBytes -= bytes;
   }

@@ -14,7 +14,7 @@ export function holds(span: Span, position: number): boolean {
   return position >= span.first && position <= span.last;
 }
 
-/** Returns the overlap of two spans, or null. */
+/** Returns the overlap of two spans, or null if they do not overlap. */
 export function intersect(a: Span, b: Span): Span | null {
   const first = Math.max(a.first, b.first);
   const last = Math.min(a.last, b.last);

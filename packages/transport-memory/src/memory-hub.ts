@@ -18,7 +18,7 @@ import type { Medium } from './medium.ts';
 import { MemoryNode } from './memory-node.ts';
 import { MemoryWire } from './memory-wire.ts';
 
-/** The ports that a node uses. */
+/** The platform ports (injected interfaces such as the clock) that a node's transport uses. */
 export interface MemoryPorts {
   /** Provides the time and the timers for timeouts. */
   readonly clock: Clock;

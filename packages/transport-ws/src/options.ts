@@ -52,12 +52,12 @@ export interface WsTransportOptions {
    * all local addresses; the node then advertises the local address of its first connection with an authenticated peer.
    */
   readonly listen: string | null;
-  /** The `host:port` at which peers reach this node. Set it if that differs from `listen`, or must be a host name. */
+  /** The `host:port` at which peers reach this node. Set it if that address differs from `listen`, or if peers must use a host name. */
   readonly advertise?: string;
   /**
-   * This node's `host:port` in a preconfigured member list. It is advertised to peers, but has less authority than `advertise`. The
-   * group may since have recorded another address for this node. `namedAt` replaces that address only if the node listens at `namedAt`
-   * and not at the recorded address.
+   * This node's `host:port` in a preconfigured member list. It is advertised to peers, unless `advertise` gives an address. Since the list
+   * was written, the group may have recorded another address for this node. `namedAt` replaces that address only if the node listens at
+   * `namedAt` and not at the recorded address.
    */
   readonly namedAt?: string;
   /** Without TLS, only the handshake is authenticated, and a man in the middle can read and modify all later traffic. */

@@ -237,7 +237,7 @@ class WebSocketTransport implements WsTransport, LinkOwner {
  * pass `plugins: { transport: wsTransport }`.
  *
  * @throws SmaltiError `ADDRESS_IN_USE` if the port is taken; `BAD_OPTION` if an address is invalid or does not belong to this
- * machine. That error is `retryable` if the machine may still get the address, as during boot.
+ * machine. The `BAD_OPTION` error is `retryable` if the machine may still get the address, as during boot.
  *
  * @example
  * ```ts

@@ -3,7 +3,7 @@ import type { Random } from '../ports/random.ts';
 /** The timeout of a call that sets no `timeoutMs`, in milliseconds. */
 export const DEFAULT_CALL_TIMEOUT_MS = 10_000;
 
-/** Returns the delay of an exponential backoff: `firstMs`, doubled once for each earlier failure, and at most `maxMs`. */
+/** Returns the delay of an exponential backoff: `firstMs`, doubled `failures` times, and at most `maxMs`. */
 export function backoffMs(firstMs: number, failures: number, maxMs = Number.POSITIVE_INFINITY): number {
   // The exponent is capped, because 0 times Infinity is NaN.
   return Math.min(maxMs, firstMs * 2 ** Math.min(failures, 53));

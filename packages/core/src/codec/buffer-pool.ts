@@ -24,7 +24,7 @@ const { usages, borrowers } = sharedState('pooledBuffers', {
 export interface BufferLoan {
   /** Returns an array with arbitrary contents, and with headroom as from {@link allocateWithHeadroom}. */
   readonly allocate: (length: number) => Uint8Array;
-  /** Releases the arrays that were allocated so far. Each is reused once its borrowers have released it too. */
+  /** Releases the arrays that were allocated so far. An array is reused only once every `retainBuffer` of it has been released too. */
   release(): void;
 }
 
@@ -85,8 +85,8 @@ function addReference(usage: Usage): () => void {
 
 /**
  * Declares that a function may receive arrays from a {@link BufferPool}, and returns that function. The function must not use the arrays
- * after it has returned, unless it calls {@link retainBuffer}, and must pass them on only to other borrowers. Other functions receive
- * copies.
+ * after it has returned, unless it calls {@link retainBuffer}, and must pass them on only to functions that are declared in the same way
+ * (borrowers). A function that is no borrower receives copies.
  *
  * The declaration belongs to this function object, so a wrapper or an overriding method does not inherit it.
  */

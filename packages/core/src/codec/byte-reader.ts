@@ -17,7 +17,7 @@ export class DecodeError extends Error {
   }
 }
 
-/** Reads what {@link ByteWriter} wrote, and throws {@link DecodeError} on anything else. Never reads past the end. */
+/** Reads what {@link ByteWriter} wrote, and throws {@link DecodeError} on malformed or truncated input. Never reads past the end. */
 export class ByteReader {
   readonly #bytes: Uint8Array;
   /** Created lazily, because many inputs have no fixed-width numbers. */

@@ -96,8 +96,8 @@ export class ByteWriter {
   }
 
   /**
-   * Like `finish`, but starts a new piece after the returned one. This lets many small pieces share one buffer, which is freed with the
-   * last piece.
+   * Returns the bytes written since the last `cut` (a piece), as `finish` does, and starts a new piece after them. Many small pieces can thus
+   * share one buffer, which is freed once none of them is referenced.
    */
   cut(): Uint8Array {
     const written = this.finish();
@@ -106,8 +106,8 @@ export class ByteWriter {
   }
 
   /**
-   * Discards the current piece and keeps the memory, so later writes overwrite the view that `finish` returned. Reserves space for
-   * `capacity` bytes.
+   * Discards the bytes written since the last `cut`, or all bytes if there was no cut. It keeps the memory, so later writes overwrite the
+   * view that `finish` returned. Reserves space for `capacity` bytes.
    */
   reset(capacity = 0): this {
     this.#offset = this.#pieceStart;

@@ -21,8 +21,9 @@ const copyFreeCodecs = sharedState('copyFreeCodecs', new WeakSet<object>());
  * Returns `codec`, and records that nothing ever changes the bytes that its `encode` returns or its `decode` receives. The runtime then
  * does not copy those bytes.
  *
- * The copies take about a quarter of the CPU time of a trivial machine with commands of 128 bytes. Without them, **a change to those
- * bytes corrupts the log.** This function marks the codec itself, so pass a copy of a shared one: `withoutCopies({ ...bytesCodec })`.
+ * The copies take about a quarter of the CPU time of a trivial machine with commands of 128 bytes. Without the copies, **a change to the
+ * encoded bytes corrupts the log.** This function marks the codec object itself, so if other code uses the codec, pass a copy:
+ * `withoutCopies({ ...bytesCodec })`.
  */
 export function withoutCopies<T>(codec: Codec<T>): Codec<T> {
   copyFreeCodecs.add(codec);
@@ -52,7 +53,7 @@ const ENCODED_UNDEFINED = new Uint8Array(0);
 /**
  * Encodes values as JSON in UTF-8. Use it for values whose JSON text is deterministic (objects are written in the order of their keys).
  *
- * `undefined` is encoded as an empty array, and only that same array object decodes as `undefined`. Empty bytes from a file or the network
+ * `undefined` is encoded as one shared, empty `Uint8Array`, and only that very object decodes as `undefined`. Empty bytes from a file or the network
  * are invalid JSON, so they never become a command. Results and queries may be `void`: see {@link decodeTrusted}.
  */
 export function jsonCodec<T>(): Codec<T> {

@@ -24,8 +24,8 @@ export function toHex(bytes: Uint8Array): string {
 const DIGIT_VALUES = Int8Array.from({ length: 103 }, (_, code) => DIGITS.indexOf(String.fromCharCode(code)));
 
 /**
- * The bytes of lower-case hex.
- * @throws RangeError if it is not an even number of lower-case hex digits.
+ * Decodes lower-case hex digits to bytes.
+ * @throws RangeError if the text is not an even number of lower-case hex digits.
  */
 export function fromHex(text: string): Uint8Array {
   if (text.length % 2 !== 0) throw new RangeError('not lower-case hex');

@@ -7,8 +7,8 @@ export const MAX_DISCOVERED_ADDRESSES = 256;
  * Finds the addresses at which the nodes of a group may be listening. A node calls `lookup` about once per election timeout while it knows
  * no leader, and dials the result.
  *
- * An address is only a hint: the handshake establishes who answers there. A result may therefore be stale, incomplete or empty. It should
- * include the calling node and nodes that are not ready yet, or the group cannot be initialized.
+ * An address is only a hint: the handshake establishes who answers there. A result may therefore be stale, incomplete or empty. A result
+ * should include the calling node, and nodes that are not ready yet. Without those, the group cannot bootstrap.
  */
 export interface Discovery {
   /** Names the plugin, its version, and the version of the contract that it implements. */

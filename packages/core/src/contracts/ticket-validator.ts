@@ -7,7 +7,8 @@ import type { PluginDescriptor } from './descriptor.ts';
  * namespace, whereas collections and topics share one.
  *
  * A node checks every name of a call, including the steps and conditions of a transaction. A call that is not granted fails with `DENIED`.
- * A read also fails with `DENIED` if it is not split into pages and would exceed the work limit of one command.
+ * A read also fails with `DENIED` if its result is not split into pages, and the read would exceed the
+ * [work limit](docs/reference/redis-limits.md#large-writes) of one command.
  *
  * A schedule `NAME` needs both `put` and `work` on the queue `schedule:NAME`.
  */
@@ -40,7 +41,7 @@ export interface TicketGrants {
   /**
    * The job queues whose jobs the holder may take, finish and inspect.
    *
-   * Like `put`, it allows reading the queue's counters, and a job's status and result.
+   * Like `put`, this grant allows reading the queue's counters, and a job's status and result.
    */
   readonly work?: readonly string[];
   /**
@@ -55,16 +56,16 @@ export interface TicketGrants {
   /** The node ids under which the holder may join the group. */
   readonly join?: readonly string[];
   /**
-   * The queries of a service or a defined machine that the holder may send. Nodes up to release 0.5.0 ignore the grants `query` and
-   * `command`.
+   * The names of the queries that the holder may send to a service, or to a machine from `defineMachine`. Nodes up to release 0.5.0 ignore
+   * the grants `query` and `command`.
    */
   readonly query?: readonly string[];
   /**
-   * The commands of a service or a defined machine that the holder may send. No client can call an internal command or an action, even
-   * with `all` or a password.
+   * The names of the commands that the holder may send to a service, or to a machine from `defineMachine`. No client can call an internal
+   * command or an action, even with `all` or a password.
    *
    * For example, `{ command: ['hold', 'confirm'], query: ['seat*'] }` allows two commands, and the queries whose names start with
-   * `seat`. The calls of a hand-written machine have no names, so they need `commands` or `queries`.
+   * `seat`. The calls of a hand-written machine have no names, so they need the grant `commands` or `queries`.
    *
    * If a service's handler throws, the holder gets `REJECTED` with the reason `exception`, but not the exception's text, which the node
    * logs. The messages of `reject` and of a schema's issues do reach the holder.
@@ -75,7 +76,7 @@ export interface TicketGrants {
   /** Allows all commands of a custom state machine. */
   readonly commands?: boolean;
   /**
-   * Allows every call of a client, including scripts and operations that name no key. It does not include `join`.
+   * Allows every call of a client, including scripts and operations that name no key. It does not include the grant `join`.
    *
    * This grant is required for calls such as `queues()` and `schedules()`, and for the topics of keyspace notifications.
    */
@@ -84,7 +85,10 @@ export interface TicketGrants {
 
 /** The content of a valid ticket. */
 export interface TicketClaims {
-  /** Identifies the holder, such as a user id. It must not be empty. A renewed ticket must have the same subject and issuer. */
+  /**
+   * Identifies the holder, such as a user id. It must not be empty. A renewed ticket must have the same subject and issuer as the ticket that
+   * it replaces.
+   */
   readonly subject: string;
   readonly issuer?: string;
   /** The time from which the ticket is invalid, in milliseconds since the Unix epoch. The node then ends the holder's connections. */
@@ -94,7 +98,7 @@ export interface TicketClaims {
 
 /**
  * Verifies tickets, which are scoped, expiring credentials. A node calls `validate` when a client connects or renews its ticket, for each HTTP
- * request with a ticket, and when a process asks to join. The node enforces the claims.
+ * request with a ticket, and when a process asks to join. The node, not the validator, enforces the claims that `validate` returns.
  */
 export interface TicketValidator {
   /** Names the plugin, its version, and the version of the contract that it implements. */

@@ -10,7 +10,7 @@ export class InvariantError extends Error {
 }
 
 /**
- * Asserts a condition. The message is built even if the condition holds, so on a hot path test the condition yourself and call
+ * Asserts a condition. The caller builds `message` even if the condition holds, so on a hot path test the condition yourself and call
  * {@link violated}.
  *
  * @throws InvariantError if the condition is falsy.

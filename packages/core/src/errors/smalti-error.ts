@@ -2,7 +2,7 @@ import { brand } from './brand.ts';
 
 /**
  * The outcome of the commands that an error concerns:
- * - `not-applied`: they are not in the log and never will be, or they were refused: nothing changed;
+ * - `not-applied`: nothing changed, because they were refused, or are not in the log and never will be;
  * - `unknown`: they may or may not have been applied, or may still be;
  * - `none`: the error is not about commands.
  */
@@ -21,8 +21,8 @@ export interface ErrorFacts {
 }
 
 /**
- * The base class of all expected errors. Bugs throw `InvariantError` instead. `code` is stable across releases. The message says what
- * failed, where, and what to do, and may change.
+ * The base class of all expected errors. Bugs throw `InvariantError` instead. `code` is stable across releases. The message describes what
+ * failed, where, and what to do. Its text may change between releases.
  */
 export class SmaltiError extends Error {
   static {

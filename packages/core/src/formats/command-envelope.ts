@@ -28,9 +28,9 @@ export interface PlainCommand extends RunPart {
 export interface SessionPlace {
   /** The client session in which the command is numbered. */
   readonly session: SessionKey;
-  /** The sequence number, starting at 1. All commands of an atomic run share one number. */
+  /** The sequence number, starting at 1. All commands of an atomic run (one `executeMany`) share one number. */
   readonly sequence: number;
-  /** The client no longer needs the replies up to this number, which is less than `sequence`. */
+  /** The client no longer needs the replies up to and including this sequence number, which is less than `sequence`. */
   readonly through: number;
   /**
    * The log index that the client's node had applied when the session id was created. If this field is not null, the entry opens the

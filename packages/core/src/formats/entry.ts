@@ -39,8 +39,8 @@ export interface Entry {
   readonly term: Term;
   /** Determines how the payload is interpreted. */
   readonly kind: EntryKind;
-  /** Group time in milliseconds. It is never less than that of the previous entry. */
+  /** The entry's timestamp, in milliseconds of [group time](docs/reference/words.md#group-time). It is never less than the previous entry's stamp. */
   readonly stamp: number;
-  /** The header and payload, as a view into the batch in which the entry was created or read. */
+  /** The entry's encoded header and payload, as a view into the buffer in which the entry was created or read together with others. */
   readonly frame: Uint8Array;
 }

@@ -154,7 +154,10 @@ export function isKnownKind(kind: number): kind is EntryKind {
   return Object.values(EntryKind).includes(kind as EntryKind);
 }
 
-/** Concatenates the frames. Returns a view if they are already contiguous, as those of one batch are, and a copy otherwise. */
+/**
+ * Concatenates the entries' frames. Returns a view if the frames are already contiguous in memory, as those created or read together are, and
+ * a copy otherwise.
+ */
 export function joinFrames(entries: readonly Entry[]): Uint8Array {
   const first = entries[0]?.frame;
   if (first === undefined) return new Uint8Array(0);

@@ -43,7 +43,7 @@ export interface Pacer {
   /** Returns the milliseconds for which background work must pause, or 0. Every pause ends, however busy the process is. */
   waitMs(): number;
   /**
-   * Returns true if a time slice that has reached its limit may run for that limit again, because the event loop's turns are long.
+   * Returns true if a time slice that has reached its limit may run for that limit again, as it may while the event loop's turns are long.
    * `TimeSlice` calls it. Without this method, no slice is extended.
    *
    * @param stepMs the time that the slice has worked since it began, or was last extended.

@@ -6,13 +6,13 @@ export type CompressorCallback = (error: Error | null, bytes: Uint8Array) => voi
 
 /**
  * The port (injected interface) for compression. Its methods never throw, and call `done` once and never synchronously. Calls may overlap,
- * and may complete in any order. The caller must not modify the input until then, and owns the result.
+ * and may complete in any order. The caller must not modify the input until `done` is called, and owns the result.
  *
  * The compressed bytes may differ between runtimes, so never derive a name or a hash from them if several nodes must compute the same
  * value.
  */
 export interface Compressor {
-  /** The codecs of this runtime, the preferred one first. The list always includes `deflate`. Any other codec gives an error. */
+  /** The codecs of this runtime, the preferred one first. The list always includes `deflate`. A codec that is not in the list gives an error. */
   readonly codecs: readonly CompressionCodec[];
   /** Compresses the bytes, favouring speed over size. The result may be longer than the input. */
   compress(codec: CompressionCodec, bytes: Uint8Array, done: CompressorCallback): void;

@@ -44,7 +44,7 @@ export type DiskCallback<T = void> = (error: DiskError | null, value: T) => void
  * `sync` was submitted.
  *
  * After a failed `sync`, everything written since the last successful `sync` has unknown contents, so callers must not just retry the
- * `sync`. If it failed with `full`, they may rewrite all of that data and then sync.
+ * `sync`. If the `sync` failed with `full`, callers may write everything since the last successful `sync` again, and then sync.
  */
 export interface DiskFile {
   /** The path under which the file was opened. */
@@ -54,8 +54,8 @@ export interface DiskFile {
   /**
    * Reads `length` bytes; fewer only at the end of the file.
    *
-   * @param target has `length` bytes, and may be used for the result until `done` is called. Only a method that was passed to
-   *   `declareBorrower` receives it.
+   * @param target an array of `length` bytes into which the method may read, until it calls `done`. It is passed only if the method was
+   *   passed to `declareBorrower`.
    */
   readAt(offset: number, length: number, done: DiskCallback<Uint8Array>, target?: Uint8Array): void;
   /**
@@ -84,8 +84,8 @@ export interface DiskFile {
   /** Passes the length of the file in bytes to `done`. */
   size(done: DiskCallback<number>): void;
   /**
-   * Lets the disk close the file's descriptor between reads, so that many files can stay open. No change may be in flight. Afterwards the
-   * caller uses only `readAt`, `readNow` and `close`, and does not read the file once it is renamed or unlinked.
+   * Lets the disk close the file's descriptor between reads, so that many files can stay open. No operation that changes the file may be in
+   * flight. Afterwards the caller uses only `readAt`, `readNow` and `close`, and does not read the file once it is renamed or unlinked.
    */
   park?(): void;
   /** Closes the file, without making its writes durable. */
@@ -132,6 +132,6 @@ export interface Disk {
   syncDirectory(path: string, done: DiskCallback): void;
   /** Takes the exclusive lock at `path`. If it is held, fails with `locked` and names the holder where possible. */
   lock(path: string, done: DiskCallback<DiskLock>): void;
-  /** Passes the number of bytes that can still be written to the disk's volume to `done`. */
+  /** Calls `done` with the number of bytes that can still be written to the disk's volume. */
   measureFreeSpace?(done: DiskCallback<number>): void;
 }

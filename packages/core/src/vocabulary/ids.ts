@@ -16,7 +16,7 @@ export type ClusterId = string & { readonly __brand: 'ClusterId' };
  */
 export type Incarnation = string & { readonly __brand: 'Incarnation' };
 
-/** A random id for one start of a process: 16 hex digits. It distinguishes a restart from a reconnection. */
+/** A random id for one start of a process: 16 hex digits. Peers use it to distinguish a restart of the process from a reconnection. */
 export type BootNonce = string & { readonly __brand: 'BootNonce' };
 
 /** A node id and incarnation as one string, e.g. `n1@0f…`. Consensus identifies members by this key. */

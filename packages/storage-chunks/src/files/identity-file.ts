@@ -42,7 +42,10 @@ const BODY_PATTERN = /^node (\S{1,64})\nincarnation ([0-9a-f]{32})\ngroup ([0-9a
 
 const OTHER_FILES = [IDENTITY_FILE, UNFINISHED_IDENTITY_FILE, UNFINISHED_MANIFEST];
 
-/** Recognizes the files of this store, for tools that measure or empty its directory. The files of the lock belong to the disk. */
+/**
+ * Recognizes the files of this store, for tools that measure or empty its directory. It does not recognize the directory's lock files, which
+ * the `Disk` manages.
+ */
 export const chunkFiles = {
   /** The identity file starts with this text in every format version. */
   identityPrefix: IDENTITY_PREFIX as string,

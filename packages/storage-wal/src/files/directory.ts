@@ -39,7 +39,10 @@ const BODY_PATTERN = /^node (\S+)\nincarnation ([0-9a-f]{32})$/;
 
 const OTHER_FILES = [IDENTITY_FILE, UNFINISHED_IDENTITY_FILE, RECORD_FILE, UNFINISHED_RECORD_FILE];
 
-/** Recognizes the files of this store, for tools that measure or empty its directory. The files of the lock belong to the disk. */
+/**
+ * Recognizes the files of this store, for tools that measure or empty its directory. It does not recognize the directory's lock files, which
+ * the `Disk` manages.
+ */
 export const walFiles = {
   /** The identity file starts with this text in every format version. */
   identityPrefix: IDENTITY_PREFIX as string,

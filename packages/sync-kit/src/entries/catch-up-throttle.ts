@@ -65,7 +65,7 @@ export class CatchUpThrottle {
     this.#pace.spend(bytes, Math.max(this.#settings.busyBytesPerSecond, COMMIT_RATE_FACTOR * growth), now);
   }
 
-  /** Returns true if the rate limit applies. */
+  /** Returns true if the rate limit applies now: `busyBytesPerSecond` is set, and the group counts as committing. */
   isBusy(now: number): boolean {
     return this.#settings.busyBytesPerSecond > 0 && now < this.#busyUntil;
   }
@@ -80,7 +80,10 @@ export class CatchUpThrottle {
     return this.isBusy(now) ? 1 : this.#settings.requestsPerPeer;
   }
 
-  /** Returns the maximum size of a response. While the rate limit applies, the size is one heartbeat interval's worth of bytes. */
+  /**
+   * Returns the maximum size of a response. While the rate limit applies, the size is at most the bytes that the limit allows in one
+   * heartbeat interval.
+   */
   batchBytes(now: number): number {
     const { batchBytes, busyBytesPerSecond } = this.#settings;
     const capped = Math.ceil((busyBytesPerSecond * this.#timing.heartbeatMs) / 1000);

@@ -12,7 +12,7 @@ export const RUN_OVERHEAD_BYTES = 64;
 export interface EntryAsk {
   readonly type: 'ask';
   readonly nonce: number;
-  /** Asks for the size of the entries from this index on. */
+  /** If set, the response should also report the total size of the entries from this index on. */
   readonly first?: number;
 }
 

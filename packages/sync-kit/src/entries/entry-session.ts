@@ -72,7 +72,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     this.#episode.requests.giveUp(sender);
   }
 
-  /** Samples the size of the leader's entries. A new member has no entries of its own to estimate from. */
+  /** Records the sizes of the entries that the leader sends, for `estimate`, because a new member has no entries of its own to sample. */
   buffer(_: Cursor, count: number, bytes: number): void {
     this.#sizeSample.count += count;
     this.#sizeSample.bytes += bytes;
@@ -98,7 +98,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     return end;
   }
 
-  /** Returns the size that the peers report for the missing entries. If none does, it estimates the size from a sample. */
+  /** Returns the size that the peers report for the missing entries. If no peer reports one, it estimates the size from a sample of entries. */
   estimate(cx: SessionContext): SyncCost | null {
     if (cx.mustInstall) return { bytes: 0, impossible: 'the log alone cannot fill the gap' };
     const { peers, runs } = this.#episode;

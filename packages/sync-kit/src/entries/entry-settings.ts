@@ -2,7 +2,10 @@
 export interface EntrySettings {
   /** The maximum number of entries per request. At least 1. */
   readonly batchEntries: number;
-  /** The maximum bytes of entries per response, requested or served. A single entry may exceed it. */
+  /**
+   * The maximum bytes of entries per response, both in the responses that this node requests and in those that it sends. A single entry may
+   * exceed it.
+   */
   readonly batchBytes: number;
   /** The memory limit in bytes for entries that are verified but not yet durable. At least 64 KiB. */
   readonly windowBytes: number;

@@ -95,7 +95,8 @@ export interface CutCheckpoint {
 
 /**
  * Splits a state snapshot incrementally into a Merkle tree of chunks, using content-defined chunking. The output depends only on the header
- * and the items, never on the step sizes. The cutter does no I/O, and holds only the inner nodes and one leaf: the caller stores the chunks.
+ * and the items, never on the sizes passed to `step`. The cutter does no I/O, and holds only the tree's inner nodes and one leaf in memory:
+ * the caller stores the chunks.
  *
  * @example
  * ```ts
@@ -133,7 +134,7 @@ export class CheckpointCutter {
     return this.#result;
   }
 
-  /** The bytes processed so far: inline items, plus the chunks of split items. */
+  /** The bytes processed so far: the items that fit in a leaf, plus the chunks of the larger items, which are split. */
   get done(): number {
     return this.#processedBytes;
   }
@@ -159,7 +160,7 @@ export class CheckpointCutter {
     return this.#base;
   }
 
-  /** The group time of the checkpoint whose view has served as a base, or null if none has. */
+  /** The group time of the earlier checkpoint whose `CheckpointView` this cutter has used as its base, or null if it has used no view. */
   get viewTime(): number | null {
     return this.#viewTime;
   }

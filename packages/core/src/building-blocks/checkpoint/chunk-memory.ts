@@ -32,7 +32,7 @@ export class ReusedChunkMemory implements ChunkMemory {
     return (this.#blocks[this.#fullBlocks] as Uint8Array).subarray(from, this.#usedBytes);
   }
 
-  /** Makes the memory available again. The caller must not read any array returned by an earlier `take`. */
+  /** Makes the memory available again. Afterwards, the caller must not read any array that `take` returned before this call. */
   reuse(): void {
     this.#fullBlocks = 0;
     this.#usedBytes = 0;

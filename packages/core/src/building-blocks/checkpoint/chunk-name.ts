@@ -38,7 +38,10 @@ export function isNameOf(name: ChunkName, bytes: Uint8Array, hasher: Hasher): bo
   return true;
 }
 
-/** Returns true if {@link isNameOf} has already verified this very array. Computes no hash, and relies on the array being unmodified. */
+/**
+ * Returns true if {@link isNameOf} has already verified that this same array object has the hash `name`. Computes no hash, and relies on the
+ * array being unmodified.
+ */
 export function isCachedAsVerified(name: ChunkName, bytes: Uint8Array): boolean {
   return nameCache.get(bytes) === name;
 }

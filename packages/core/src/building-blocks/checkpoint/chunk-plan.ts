@@ -26,7 +26,7 @@ export interface ChunkPlanOptions {
   readonly whole: (name: ChunkName, isChildless?: boolean) => boolean;
 }
 
-/** The byte counts of a checkpoint, as far as they are known. A chunk counts once per reference. */
+/** The byte counts of a checkpoint, as far as they are known. A chunk that occurs in several places counts once for each. */
 export interface PlanBytes {
   /** The size of all chunks, or 0 until the root is known. */
   readonly total: number;
@@ -81,7 +81,7 @@ export class ChunkPlan {
     return this.#root;
   }
 
-  /** True when nothing is missing. */
+  /** True when no chunk of the checkpoint is missing. */
   get done(): boolean {
     return this.#root !== null && this.#pending.length === 0 && this.#inFlight.size === 0;
   }
@@ -158,8 +158,8 @@ export class ChunkPlan {
   }
 
   /**
-   * Estimates the size in bytes of a chunk in flight. The result is exact if the chunk has no children or belongs to a split item. Call
-   * this only after the root is known.
+   * Estimates the size in bytes of a chunk in flight. The result is exact if the chunk has no children, or belongs to an item that was too
+   * large for a leaf. Call this only after the root is known.
    */
   likelyBytes(name: ChunkName): number {
     const [taken] = this.#inFlight.get(name) ?? [];

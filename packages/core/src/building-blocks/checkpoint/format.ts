@@ -10,8 +10,9 @@ import { sharedState } from '../../vocabulary/shared-state.ts';
 export interface CheckpointFormat {
   /**
    * One version for the chunk encoding, the chunk boundary rule and the hash function (SHA-256): 1 or 2. In version 2, an inner node
-   * holds the last key of each child, so a search reads one chunk for each level. It holds at most `minBytes / 4` bytes of a key, and
-   * never more than 1,024. Among keys with a longer common prefix, a search reads as many chunks as in version 1.
+   * holds the last key of each child, so a search reads one chunk for each level. An inner node holds at most the first `minBytes / 4` bytes
+   * of each key, and never more than 1,024 bytes. Among keys whose common prefix is longer than that, a search reads as many chunks as in
+   * version 1.
    */
   readonly version: number;
   /** The size in bytes that a leaf or inner node must reach before a content-defined boundary can end it. */
@@ -24,8 +25,8 @@ export interface CheckpointFormat {
    */
   readonly maxBytes: number;
   /**
-   * The runtime sets this member in version 2, while it converts a state from version 1. Nodes whose first key is at least `fromKey`
-   * (the frontier, in lower-case hex) have version 1, with these sizes.
+   * The runtime sets this field in a format of version 2, while it converts the checkpoints from version 1. Tree nodes whose first key is at
+   * least `fromKey` (in lower-case hex) still have version 1, with the sizes in this field.
    */
   readonly unconverted?: {
     /** The first key that is not converted yet, in lower-case hex. */

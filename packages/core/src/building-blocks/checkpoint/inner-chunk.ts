@@ -32,7 +32,7 @@ export interface Child {
   readonly name: ChunkName;
   /** The number of items in the child's subtree. */
   readonly items: number;
-  /** The size of the child's subtree in bytes, including the child. A chunk counts once per reference. */
+  /** The size of the child's subtree in bytes, including the child. A chunk that occurs in several places counts once for each. */
   readonly bytes: number;
   /** Present if the subtree's last leaf has format 2. */
   readonly last?: LastKey | undefined;

@@ -5,7 +5,7 @@ import { type CheckpointFormat, checkFormat, readFormat, writeFormat } from './f
 /**
  * The payload of a checkpoint marker entry, which makes every replica take a checkpoint at the entry's index. The payload holds all
  * checkpoint parameters that cannot be derived from the preceding log. The state machine version can be derived, so it is not included.
- * A node that does not support these parameters reports no root hash, rather than a different hash.
+ * A node that does not support these parameters reports no root hash, so that it never reports one that differs from its peers'.
  */
 export interface Marker {
   /** The format version and the chunking parameters of this checkpoint. */

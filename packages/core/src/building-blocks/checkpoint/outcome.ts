@@ -11,7 +11,7 @@ import { NAME_BYTES, nameFromBytes, nameToBytes } from './chunk-name.ts';
  * - `disputed`: no root hash can reach a majority any more.
  * - `abandoned`: agreement timed out.
  *
- * Only one checkpoint is open at a time. Any outcome allows the leader to write the next marker entry.
+ * At most one checkpoint awaits its outcome at a time. Any outcome allows the leader to write the next marker entry.
  */
 export type CheckpointOutcome =
   | { readonly verdict: 'agreed'; readonly marker: Index; readonly root: ChunkName }

@@ -16,12 +16,13 @@ type KnownAt = NonNullable<Parameters<typeof reach>[3]>;
 const MAX_BATCH_CHUNKS = 64;
 
 /**
- * Lists all chunks reachable from a root, which are the chunks that a store must keep. The traversal reads only chunks that may have children, a few
- * percent of the total. A missing chunk is listed but not descended into. A chunk for which `known` returns true is skipped with its subtree.
+ * Lists all chunks reachable from a root, which are the chunks that a store must keep. The traversal reads only the chunks that may have
+ * children, which are a few percent of all chunks. A missing chunk is listed but not descended into. A chunk for which `known` returns true
+ * is skipped with its subtree.
  *
  * @param knownAt answers as `known` does, for the name whose 32 bytes start at `offset`. It is optional, and saves decoding the names of known
  * chunks, which are most children after scattered changes. If `isChildless` is true, the traversal would only list the chunk, so the
- * caller may handle it at once and return true. A step may then have no names.
+ * caller may handle it at once and return true. A step of the traversal may then have an empty list of `names`.
  * @throws DamagedChunk if a chunk fails verification.
  */
 export function* reach(

@@ -20,7 +20,7 @@ export interface Tree {
   /** The name of the top node, or null if there are no items. */
   readonly top: ChunkName | null;
   readonly items: number;
-  /** The size of all chunks of the tree, in bytes. A chunk counts once per reference. */
+  /** The size of all chunks of the tree, in bytes. A chunk that occurs in several places counts once for each. */
   readonly bytes: number;
 }
 
@@ -130,8 +130,9 @@ export class TreeBuilder {
 
   /**
    * Adds a subtree of an earlier tree, as if its items had been added, but emits none of its chunks. The formats of both trees must split
-   * those items into the same chunks. The subtree's items must be the next items to add, and the `lookahead` items after the subtree must
-   * be unchanged too. Returns false, and adds nothing, unless a node of the subtree's level starts here.
+   * those items into the same chunks. The subtree's items must be the next items to add, and the `subtree.lookahead` items after the subtree
+   * must be the same as in the earlier tree too. Returns false, and adds nothing, unless the next item would start a new tree node at the
+   * subtree's level.
    */
   graft(subtree: Subtree): boolean {
     for (let level = 0; level <= subtree.level; level++)

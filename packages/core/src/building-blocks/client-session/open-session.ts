@@ -12,10 +12,10 @@ export interface SessionState {
   readonly openedAt: number;
   /** The next sequence number to apply. */
   readonly next: number;
-  /** The time of the session's latest entry, on the clock by which sessions expire (session time), and the log index of that entry. */
+  /** The time of the session's latest entry, on the clock by which sessions expire (session time). `usedAt` is that entry's log index. */
   readonly used: number;
   readonly usedAt: number;
-  /** The cached replies, for the sequence numbers just before `next`. */
+  /** The cached replies, oldest first, for consecutive sequence numbers that end at `next - 1`. */
   readonly replies: readonly SessionReply[];
   /** The size of the cached replies in bytes, including overhead. */
   readonly bytes: number;

@@ -54,8 +54,9 @@ function shardOf(key: SessionKey): number {
  * replicated state: it depends only on the log, so it is equal on all replicas.
  *
  * A late duplicate of a session's first command must not reopen the session after it has expired, or the command would apply twice. The
- * first command carries the log index that its client had applied. That index is below the index at which the session opened. `floor` is
- * the highest opening index of any expired or evicted session, so it separates duplicates from new sessions.
+ * first command carries the log index that its client had applied. That index is below the index at which the session opened. `floor` is the
+ * highest opening index of any expired or evicted session. A first command whose index is below `floor` may be such a duplicate, and opens no
+ * session.
  */
 export class SessionTable {
   readonly #sessions = new Map<SessionKey, OpenSession>();
@@ -166,7 +167,7 @@ export class SessionTable {
     if (this.#bytes > MAX_REPLY_BYTES) this.#freeReplies(MAX_REPLY_BYTES - FREED_REPLY_BYTES);
   }
 
-  /** Closes a session. Its client guarantees that no duplicate of its commands is still in flight. */
+  /** Closes a session. The client guarantees that no duplicate of the session's commands is still in flight. */
   close(key: SessionKey, stamp: number): void {
     this.#advanceTime(stamp);
     const session = this.#sessions.get(key);

@@ -1,12 +1,12 @@
 import type { Disk, DiskFile, DiskLock, OpenMode } from '../../ports/disk.ts';
 import { call, type Steps } from './steps.ts';
 
-/** The functions in this file wrap the Disk port as `Steps` coroutines. They throw DiskError. */
+/** Runs `Disk.open` as a step (a `Steps` coroutine), and returns the file. If the disk fails, this step and the other disk steps throw DiskError. */
 export function open(disk: Disk, path: string, mode: OpenMode): Steps<DiskFile> {
   return call((done) => disk.open(path, mode, done));
 }
 
-/** Returns the sorted names in the disk's own folder, as a step. */
+/** Returns the sorted names in the folder on which the disk was opened, as a step. */
 export function list(disk: Disk): Steps<readonly string[]> {
   return call((done) => disk.list('', done));
 }
@@ -26,7 +26,7 @@ export function unlink(disk: Disk, path: string): Steps<void> {
   return call((done) => disk.unlink(path, done));
 }
 
-/** Makes the names in the disk's own folder durable, as a step. */
+/** Makes the names in the folder on which the disk was opened durable, as a step. */
 export function syncDirectory(disk: Disk): Steps<void> {
   return call((done) => disk.syncDirectory('', done));
 }

@@ -8,7 +8,7 @@ import { run, type Steps } from './steps.ts';
 
 /** The name of the lock, and of the lock file if the disk uses one. */
 const LOCK_FILE = 'lock';
-/** The file that records the directory's owner. Its presence shows that the directory is fully initialized. */
+/** The file that records the directory's owner. The file's presence shows that the directory is fully initialized. */
 export const IDENTITY_FILE = 'identity';
 /** The name of the identity file while the directory is being initialized. */
 export const UNFINISHED_IDENTITY_FILE = 'identity.new';

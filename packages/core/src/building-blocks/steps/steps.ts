@@ -9,8 +9,8 @@ export type Steps<T> = Generator<Wait, T, unknown>;
 export type Wait = (resume: (error: Error | null, value: unknown) => void) => void;
 
 /**
- * Waits for one callback. Steps use generators because the simulator's disk completes operations inside its own synchronous loop, where
- * promises would never settle.
+ * Passes a callback, `done`, to `submit`, and waits until that callback is called. `Steps` are generators, not promises, because the
+ * simulator's disk completes operations inside its own synchronous loop, where promises would never settle.
  */
 export function* call<T>(submit: (done: (error: Error | null, value: T) => void) => void): Steps<T> {
   return (yield (resume) => submit(resume)) as T;
@@ -40,7 +40,10 @@ export interface TimeSliceLimits {
   readonly most: number;
 }
 
-/** A time slice, which tracks when long work should yield to the event loop. It grows with the turns of a busy event loop. */
+/**
+ * A time slice, which tracks when long work should yield to the event loop. The scheduler's pacer may extend a slice while the event loop's
+ * turns are long.
+ */
 export class TimeSlice {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #scheduler: Scheduler;

@@ -9,7 +9,7 @@ export function encodeText(lines: readonly string[], hasher: Hasher): Uint8Array
   return textCodec.encode(`${text}crc ${formatChecksum(text, hasher)}\n`);
 }
 
-/** Returns the lines, or null if the file is corrupt. */
+/** Decodes the output of `encodeText`. Returns the lines, or null if the bytes are malformed or their checksum does not match. */
 export function decodeText(bytes: Uint8Array, hasher: Hasher): readonly string[] | null {
   let text: string;
   try {

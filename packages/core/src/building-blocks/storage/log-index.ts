@@ -124,7 +124,10 @@ export class LogIndex<Brought extends { readonly index: Index }> implements LogE
     this.base = { index: through, term };
   }
 
-  /** Makes `cursor` the base. If the log has that exact entry, keeps the entries after it and returns true. */
+  /**
+   * Makes `cursor` the base. If the log has an entry with that index and term, keeps the entries after it and returns true. Otherwise it
+   * empties the log and returns false.
+   */
   rebase(cursor: Cursor, inForce: Brought | null): boolean {
     const isHere = cursor.index >= this.base.index && this.termAt(cursor.index) === cursor.term;
     if (isHere) this.prune(cursor.index);

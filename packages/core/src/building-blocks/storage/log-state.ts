@@ -64,7 +64,7 @@ export class LogState extends LogIndex<Entry> {
     this.#drop(0, count);
   }
 
-  /** Makes `cursor` the base. If the log has that exact entry, keeps the entries after it. */
+  /** Makes `cursor` the base. If the log has an entry with that index and term, keeps the entries after it. Otherwise it empties the log. */
   reset(cursor: Cursor, hardState: HardState, configuration: Entry | null): void {
     if (!this.rebase(cursor, configuration)) this.#drop(0, Number.POSITIVE_INFINITY);
     this.hardState = hardState;

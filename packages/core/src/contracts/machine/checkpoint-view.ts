@@ -31,21 +31,22 @@ export interface CheckpointView {
   readonly root: ChunkName | null;
   /** The number of items. */
   readonly length: number;
-  /** Looks up a key, and returns its `rank` among the sorted items and its `value`, which is undefined for a missing key. */
+  /** Looks up a key, and returns its `rank` (the number of items that sort before it) and its `value`, which is undefined for a missing key. */
   seek(key: Uint8Array): KeyPosition;
-  /** Returns the items `from`, inclusive, to `to`, exclusive. Their leaves are not added to the cache, so a scan evicts nothing. */
+  /** Returns the items `from`, inclusive, to `to`, exclusive. The leaf chunks that hold them are not added to the cache, so a scan evicts nothing. */
   items(from: number, to: number): readonly SnapshotItem[];
   /**
-   * Returns a span for `Snapshot.spans`, which declares that the snapshot has these items unchanged. A checkpoint reuses their
+   * Returns a span for `Snapshot.spans`, which declares that the snapshot has this view's items `from` to `to` unchanged. A checkpoint reuses their
    * chunks without reading them. Within one snapshot, all such spans must be in ascending order, and must come from the same view.
    * That view must not have been released yet.
    */
   span(from: number, to: number): SnapshotSpan;
   /**
-   * Returns the changes that turn the checkpoint `root` into this one, in key order. The cost grows with the changes, not with the state.
-   * A `root` of null stands for the empty state. The result can be iterated once, until this view is released.
+   * Returns the changes that turn the checkpoint `root` into this one, in key order. The cost grows with the number of changes, not with the
+   * size of the state. A `root` of null stands for the empty state. The result can be iterated once, until this view is released.
    *
-   * Returns null if this node no longer has that checkpoint, and during a repair, when the machine's own data cannot be trusted.
+   * Returns null if this node no longer has the checkpoint `root`. It also returns null during a repair, when the machine's own data cannot
+   * be trusted.
    */
   changesSince(root: ChunkName | null): Iterable<ItemChange> | null;
   /** Lets the store delete the checkpoint's chunks. The view cannot be read afterwards. Further calls do nothing. */

@@ -28,7 +28,7 @@ export interface ApplyContext {
 /**
  * A replicated state machine. One instance serves one group on one node. The group's runtime owns it and makes all calls, one at a time.
  *
- * Every method but `close` must be synchronous, and so must those of the codecs and the snapshots. A method that returns a promise, or a
+ * Every method but `close` must be synchronous, and so must all methods of the codecs and the snapshots. A method that returns a promise, or a
  * result of the wrong shape, causes [an error that names the method](docs/reference/plugins.md#mistakes-in-a-state-machine). `apply` and
  * `query` must also be deterministic. They may use only the state, their argument and the context: no clock, randomness, environment or
  * unspecified iteration order.
@@ -120,15 +120,15 @@ export interface StateMachine<Command, Query, Result> {
   /**
    * Applies the commands of one `executeMany`, or the one command of an `execute`, and returns one result for each, which may be a
    * `RejectCommand`. If this method exists, the runtime calls it instead of `apply`. `contexts[i]` belongs to `commands[i]`. Every replica
-   * gets the same commands together, because with other groupings the stored results could differ between replicas. To commit the commands
-   * of several callers at once, use `beginBatch` and `endBatch`.
+   * gets the same commands in one call, because the stored results could differ if replicas grouped the commands differently. To commit the
+   * commands of several callers at once, use `beginBatch` and `endBatch`.
    */
   applyBatch?(commands: readonly Command[], contexts: readonly ApplyContext[]): (Result | Error)[];
 
   /**
    * Called before entries that are applied together, for example to begin a database transaction. Until `endBatch`, the runtime calls only
-   * the codecs, `apply`, `applyBatch`, `tick`, `timeJumped` and `setCalendarLead`. Batches differ between replicas, so results and the state
-   * must not depend on them. An error stops applying on this node.
+   * the codecs, `apply`, `applyBatch`, `tick`, `timeJumped` and `setCalendarLead`. Replicas divide the entries into batches differently, so
+   * results and the state must not depend on where a batch begins or ends. An error stops applying on this node.
    *
    * One batch can hold the commands of several callers. The runtime also uses batches when it replays the log. A read that the machine
    * starts in `apply` runs after the command.
@@ -155,7 +155,7 @@ export interface StateMachine<Command, Query, Result> {
    * The leader commits another tick if the next deadline has passed too. The rate is limited to 40 ticks per second, not counting the ticks
    * that reads require. An error stops applying on this node, as in `apply`.
    *
-   * @param version the active machine version, for a state machine whose ticks do more from some version on.
+   * @param version the active state machine version. Use it if a newer version needs ticks that an older one does not.
    */
   nextDeadline?(version?: number): number | null;
 
@@ -170,8 +170,8 @@ export interface StateMachine<Command, Query, Result> {
 
   /**
    * Called before the `tick` of an entry at which group time jumped. Group time may have advanced up to `ms` further than real time, because a clock
-   * was wrong or the group was down. A state machine with leases extends them by `ms`, so that no wall clock can end a lease early. `ms` is never too
-   * low, but can exceed the total time since the last command. The method must be deterministic, like `apply`.
+   * was wrong or the group was down. A state machine with leases extends them by `ms`, so that no wall clock can end a lease early. `ms` is
+   * an upper bound on the jump, and can even exceed the total time since the last command. The method must be deterministic, like `apply`.
    *
    * Leaders log jumps only for a state machine that has this method. To add the method to a deployed state machine, raise `version`.
    */
@@ -181,9 +181,9 @@ export interface StateMachine<Command, Query, Result> {
    * Returns the *lead*, which is how far group time is ahead of calendar time. The result must be the value that `setCalendarLead` stored
    * last, or 0 before its first call. Return null if the state machine does not use calendar time at `version`, the active version.
    *
-   * Implement this method and `setCalendarLead` if the state machine handles dates. Group time never goes back, so it stays ahead after
-   * clocks are corrected. `context.time` minus the lead is calendar time, which follows the clocks of a majority of the voters in both
-   * directions.
+   * Implement this method and `setCalendarLead` if the state machine handles dates. Group time never goes back, so it stays ahead of calendar
+   * time after the voters' clocks are set back. `context.time` minus the lead is calendar time, which follows the clocks of a majority of the
+   * voters in both directions.
    *
    * The runtime calls this method often, between commands. It must be cheap, and must not throw.
    */
@@ -244,8 +244,8 @@ export interface Snapshot {
    * `openSnapshot` can decline a checkpoint by returning null. The runtime then loads the items into an empty snapshot, installs that
    * snapshot, and calls its `stored` at once.
    *
-   * @param isPrivate true if the checkpoint was written only to free memory. Such a checkpoint does not survive a restart, so a machine
-   * with its own database should keep the root that it recorded earlier.
+   * @param isPrivate true if the checkpoint was written only to free memory. Such a checkpoint does not survive a restart, so a machine with
+   *   its own database should keep the checkpoint root hash that it recorded earlier, and not record `view.root`.
    */
   stored?(view: CheckpointView, isPrivate?: boolean): void;
   /**
@@ -286,8 +286,9 @@ export interface SnapshotStateMachine<Command, Query, Result> extends StateMachi
    * **Later commands must not change the snapshot.** The runtime cannot detect such a change: the checkpoint would include those commands,
    * and a restart would apply them twice.
    *
-   * With paging and without `needsPaging`, the runtime also takes a snapshot of the initial state. If that snapshot needs more than 16
-   * MiB, the runtime reads it on demand until the group closes. `installSnapshot` must therefore leave it unchanged too.
+   * If the node uses [paging](docs/reference/words.md#paging) and the machine does not set `needsPaging`, the runtime also takes a snapshot
+   * of the initial state. If that snapshot needs more than 16 MiB, the runtime reads it on demand until the group closes. `installSnapshot`
+   * must therefore leave that initial snapshot unchanged too.
    */
   createSnapshot(version: number): Snapshot;
   /**
@@ -312,14 +313,14 @@ export interface SnapshotStateMachine<Command, Query, Result> extends StateMachi
   openSnapshot?(view: CheckpointView, version: number): Snapshot | null;
   /**
    * With paging, this is the memory in bytes that the overlay uses. The overlay holds the changes that are not yet in a stored checkpoint.
-   * The runtime reads this value before each entry, and writes a checkpoint when the value exceeds the limit. The value is also read
-   * during a command, to protect the heap, so it must be cheap.
+   * The runtime reads this value before each entry, and writes a checkpoint when the value exceeds the node's option `paging.overlayBytes`.
+   * The value is also read during a command, to protect the heap, so it must be cheap.
    */
   readonly overlayBytes?: number;
   /**
-   * True if the state outlasts the process, so that a replay without paging would apply commands twice. A node without paging refuses to
-   * start with such a machine. If the machine's snapshot throws when its items are read, or returns invalid items, the runtime rebuilds
-   * the state from a checkpoint.
+   * Set this to true if the machine keeps its state across restarts, as in a database of its own. Without paging, replaying the log onto that
+   * state would apply commands twice. A node without paging refuses to start with such a machine. If the machine's snapshot throws when its
+   * items are read, or returns invalid items, the runtime rebuilds the state from a checkpoint.
    *
    * The initial state of such a machine is empty, because the runtime cannot tell initial items from items that an earlier process has
    * left. Write any initial items with a command. A machine without `needsPaging` keeps the items that it was created with.

@@ -19,10 +19,10 @@ export interface HardState {
   readonly term: Term;
   /** The member that this node voted for in `term`, or null. */
   readonly vote: MemberKey | null;
-  /** A lower bound on the commit index. It is saved along with other writes, and never causes a write itself. */
+  /** A lower bound on the commit index. It is saved along with other writes: a change of this field alone causes no write. */
   readonly commit: Index;
   /**
-   * True if the log may have lost entries, because recovery had to discard a final batch that may have been acknowledged. It stays true
+   * True if the log may have lost entries, because recovery had to discard the last batch of writes, which may have been acknowledged. It stays true
    * until the engine knows that nothing is missing. Meanwhile this node's votes are marked as doubtful, and do not count towards an
    * ordinary quorum.
    */
@@ -66,7 +66,7 @@ export interface LogExtent<Brought> {
   readonly base: Cursor;
   /** The last entry, or `base` if there is none. */
   readonly last: Cursor;
-  /** Where each run of one term begins, ascending, for all entries after `base`. */
+  /** The first index of each term among the entries after `base`, in ascending order. */
   readonly terms: readonly TermStart[];
   /**
    * The configurations in ascending order: the one in effect at `base`, if any, then all those after `base`. `prunePrefix` keeps the
@@ -82,8 +82,8 @@ export interface LogExtent<Brought> {
  * callback reports success. Write callbacks are called in submission order.
  *
  * Errors:
- * - `STORAGE_FULL` is retryable. This write and all later pending writes fail, as if they had never been submitted. The getters roll back
- *   to the last write that succeeded or is still in flight. New writes are attempted normally.
+ * - `STORAGE_FULL` is retryable. The write that did not fit and all later pending writes fail, as if they had never been submitted. The
+ *   getters roll back to the last write that succeeded or is still in flight. New writes are attempted normally.
  * - `STORAGE_FAILED` and `STORAGE_CORRUPT` are fatal. Every later call fails too, and the node must stop, because the contents of the disk
  *   are unknown.
  * - `STORAGE_CLOSED` is reported after `close`.
@@ -96,7 +96,7 @@ export interface GroupLog extends LogExtent<Entry> {
   /** Bytes on disk (or in memory) that this log accounts for. */
   readonly bytes: number;
 
-  /** Returns the term of the entry at `index`, including `base`. Returns 0 for index 0, and undefined outside the log. */
+  /** Returns the term of the entry at `index`, which may also be the index of `base`. Returns 0 for index 0, and undefined outside the log. */
   termAt(index: Index): Term | undefined;
 
   /**
@@ -107,8 +107,9 @@ export interface GroupLog extends LogExtent<Entry> {
   write(write: LogWrite, done: StoreCallback): void;
 
   /**
-   * Reads entries `first` to `last`, inclusive and clamped to the log. Returns as many as fit in `maxBytes` of frames, but at least one if
-   * any exists. The frames are exactly those that were written. Fails with `STORAGE_CORRUPT` if they are damaged.
+   * Reads entries `first` to `last`, inclusive and clamped to the log. Returns as many entries, from `first` on, as have frames that total at
+   * most `maxBytes`, but at least one if any exists. The frames are exactly those that were written. Fails with `STORAGE_CORRUPT` if they are
+   * damaged.
    */
   read(first: Index, last: Index, maxBytes: number, done: StoreCallback<readonly Entry[]>): void;
 
@@ -119,8 +120,9 @@ export interface GroupLog extends LogExtent<Entry> {
   prunePrefix(through: Index, done: StoreCallback): void;
 
   /**
-   * Makes `cursor` the base. If the log has an entry with exactly that index and term, the entries after it are kept. Otherwise the log
-   * becomes empty. The same atomic, durable step stores the hard state and the configuration entry in effect at the cursor.
+   * Makes `cursor` the log's `base`, the position just before its first entry. If the log has an entry with exactly that index and term, the
+   * entries after it are kept. Otherwise the log becomes empty. The same atomic, durable step stores the hard state and the configuration
+   * entry in effect at the cursor.
    */
   resetTo(cursor: Cursor, hardState: HardState, configuration: Entry | null, done: StoreCallback): void;
 
@@ -138,7 +140,7 @@ export interface GroupLog extends LogExtent<Entry> {
 export interface StoreIdentity {
   /** The id of the node that owns the store. */
   readonly node: PeerId;
-  /** The random id of the node's data, which changes only if that data is lost. */
+  /** The random id of the node's data directory. A node gets a new incarnation only if it loses that data. */
   readonly incarnation: Incarnation;
 }
 
@@ -179,7 +181,7 @@ export interface LogStore {
   readonly durable: boolean;
   /**
    * Lets a node detect that its data was replaced by an older copy, so that the node does not count towards a quorum for entries that it
-   * has lost. Without a record, such a rollback goes unnoticed.
+   * has lost. If a store omits this field, such a rollback goes unnoticed.
    */
   readonly record?: NodeRecord;
   /**
@@ -189,7 +191,7 @@ export interface LogStore {
    * Fails with `STORAGE_RANGE` if the store cannot hold more logs, or with `STORAGE_FULL`, `STORAGE_FAILED` or `STORAGE_CLOSED`.
    */
   openGroup(group: GroupId, done: StoreCallback<GroupLog>): void;
-  /** Registers a listener for a fatal error that no pending call could report. There is at most one listener, called at most once. */
+  /** Registers a listener for a fatal error that no pending call could report. There is at most one listener, and it is called at most once. */
   onFault(listener: (error: SmaltiError) => void): void;
   /** Completes pending work and releases the directory. Called once, after all group logs are closed. */
   close(done: StoreCallback): void;

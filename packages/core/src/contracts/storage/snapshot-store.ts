@@ -32,8 +32,8 @@ export interface SnapshotLease {
 
 /**
  * Content-addressed storage for the chunks and manifests of checkpoints. It must be crash-safe: a manifest is written only after all its
- * chunks are on disk, so every checkpoint found after a restart is complete. A corrupt chunk is detected by its hash when it is read. It then
- * counts as missing, and can be put again.
+ * chunks are on disk, so every checkpoint found after a restart is complete. A corrupt chunk is detected by its hash when it is read. The
+ * chunk then counts as missing, and can be put again.
  *
  * Only the group's runtime calls the store. Any number of calls may be in flight. They complete in any order and cannot be cancelled.
  * Errors are those of a `GroupLog`: `STORAGE_FULL` is retryable, `STORAGE_FAILED` is fatal, and `STORAGE_CLOSED` is reported after `close`.
@@ -43,13 +43,15 @@ export interface SnapshotStore {
   /** Names the plugin, its version, and the version of the contract that it implements. */
   readonly descriptor: PluginDescriptor;
   /**
-   * True if committed checkpoints survive a crash of the process or the host. A durable log is compacted only if its checkpoints are
-   * durable too. If this field is omitted, a store that already has manifests when its group starts is assumed to be durable.
+   * True if committed checkpoints survive a crash of the process or the host. A node with a durable log store compacts its log only if its
+   * checkpoint store is durable too. If this field is omitted, a store that already has manifests when its group starts is assumed to be
+   * durable.
    */
   readonly durable?: boolean;
   /**
-   * The newest checkpoint format whose chunks the store can follow when it commits and collects garbage. The default is 1. A store that
-   * uses `reach` can declare 2. A group switches to a format only when the stores of all members declare it.
+   * The newest checkpoint format in which the store can find the children of a chunk, as it must to commit and to collect garbage. The
+   * default is 1. A store that uses `reach` can declare 2. A group switches to a format only when the stores of all members declare that
+   * format or a newer one.
    */
   readonly checkpointVersion?: number;
   /** Returns the manifests of all committed checkpoints that were not dropped, oldest first. May be called at any time. */
@@ -73,10 +75,11 @@ export interface SnapshotStore {
    */
   get(name: ChunkName, done: StoreCallback<Uint8Array | null>): void;
   /**
-   * Reads the chunks of one response to a peer, and gives for each name what `get` would. The peer verifies their hashes, so a cheaper
-   * check for corruption is enough. The store may read into arrays from `allocate`, which it must not use after it has called `done`.
+   * Reads the chunks that the node will send to a peer in one response, and gives for each name what `get` would. The peer verifies their
+   * hashes, so a cheaper check for corruption is enough. The store may read into arrays from `allocate`, which it must not use after it has
+   * called `done`.
    *
-   * The method is called only if both it and `get` were passed to `declareBorrower` before the group started. A wrapper that replaces
+   * The runtime calls `getMany` only if both `getMany` and `get` were passed to `declareBorrower` before the group started. A wrapper that replaces
    * `get` therefore still sees every read.
    */
   getMany?(
@@ -95,8 +98,8 @@ export interface SnapshotStore {
    */
   getNow?(name: ChunkName): Uint8Array | null;
   /**
-   * Stores a batch of chunks. All are on disk when `done` reports success, and any subset may be after an error. Putting an existing chunk
-   * writes nothing, unless the stored copy is unreadable: the put must then replace it.
+   * Stores a batch of chunks. All are on disk when `done` reports success. After an error, any subset of them may be on disk. Putting an
+   * existing chunk writes nothing, unless the stored copy is unreadable: the put must then replace it.
    *
    * Fails with `STORAGE_CORRUPT`, storing nothing, if a name is not the hash of its bytes. Bytes that `isNameOf` has
    * verified need not be hashed again.
@@ -110,7 +113,7 @@ export interface SnapshotStore {
   /**
    * Records a checkpoint, durably when `done` reports success. Every chunk that is reachable from the root must already be stored,
    * and protected by a manifest or a lease. Otherwise the call changes nothing and fails with `STORAGE_RANGE`, naming a missing chunk
-   * in `details.part`. It may list more in `details.parts`, which a repair then fetches together.
+   * in `details.part`. The error may list more missing chunks in `details.parts`, which a repair then fetches together.
    *
    * Called once when a checkpoint is complete, and again when a majority has agreed on its root hash. The second call replaces the manifest
    * at the same index.
@@ -131,10 +134,13 @@ export interface SnapshotStore {
    * sync session, and once for each checkpoint that is built.
    */
   lease(root: ChunkName | null, untilMs: number): SnapshotLease;
-  /** Asks a store that postpones garbage collection to start it soon. Called repeatedly while any store of the node finds its disk full. */
+  /**
+   * Asks a store that postpones garbage collection to start it soon. Called repeatedly while this store or any other store of the node finds
+   * its disk full.
+   */
   collectNow?(): void;
   /**
-   * Passes the number of bytes by which the store can still grow to `done`. The conversion to checkpoint format 2 waits for enough space,
+   * Calls `done` with the number of bytes by which the store can still grow. The conversion to checkpoint format 2 waits for enough space,
    * so the runtime calls this method every few seconds until the group has that format. If the store lacks the method or reports an error,
    * the conversion does not wait. Such an error is not fatal.
    */

@@ -52,7 +52,7 @@ export interface SyncContext<Machine extends AnyStateMachine, Message> {
   readonly log: LogView;
   /** The position of the newest entry that this node holds and knows to be committed. */
   readonly committed: Cursor;
-  /** The position whose state `machine` holds now. It can be far behind `committed`, for example after a restart. */
+  /** The position of the last entry that `machine` has applied. It can be far behind `committed`, for example after a restart. */
   readonly applied?: Cursor;
   /** The checkpoints on this node, or null if this node keeps none. */
   readonly snapshots: SnapshotView | null;
@@ -74,18 +74,21 @@ export interface SyncContext<Machine extends AnyStateMachine, Message> {
   readonly random: Pick<Random, 'next'>;
   /** The hasher for verifying checkpoint chunks. */
   readonly hasher: Hasher;
-  /** A warning with the same text and the same `peer` field is logged at most every ten seconds. */
+  /** The strategy's logger. It logs warnings with the same text and the same `peer` field at most once in ten seconds. */
   readonly logger: Logger;
   /** The group's timing, from which a strategy derives its timeouts. */
   readonly timing: SyncTiming;
   /** The maximum encoded size of a message for `sendTo`, in bytes. */
   readonly maxMessageBytes: number;
-  /** Returns the last known leader, or null. A provider gets this node's id only while this node leads. */
+  /**
+   * Returns the last known leader, or null if none is known. In a provider's context, the result is this node's own id only while this node
+   * leads.
+   */
   leader(): PeerId | null;
   /**
-   * Sends a message on the bulk lane. Returns false, and sends nothing, if there is no bond (peer connection), the peer has not yet
-   * announced its wire versions of this strategy, there is no common version, or the send queue is full. The runtime calls `poll` when
-   * any of these conditions changes.
+   * Sends a message to a peer on the bulk lane, which is separate from consensus traffic. Returns false, and sends nothing, if there is no
+   * bond (peer connection), the peer has not yet announced its wire versions of this strategy, there is no common version, or the send queue
+   * is full. The runtime calls `poll` when any of these conditions changes.
    *
    * @throws RangeError if the message is longer than `maxMessageBytes`.
    */
@@ -107,8 +110,8 @@ export interface SyncProviderContext<Machine extends AnyStateMachine, Message>
   /** True if this node leads now. */
   isLeader(): boolean;
   /**
-   * Returns the milliseconds that the provider should wait before its next response, or 0. The runtime measures the time that providers
-   * take, and limits that time while this node is busy with its clients. Call this only once per response, because other background work
+   * Returns the milliseconds that the provider should wait before its next response, or 0. The runtime measures how long providers work, and
+   * limits their share of the time while this node is busy with its clients. Call this only once per response, because other background work
    * can start a new pause.
    *
    * `ResponsePacing` of `@smalti/sync-kit` does the waiting, so that a provider follows the node's
@@ -127,10 +130,11 @@ export interface SyncProviderContext<Machine extends AnyStateMachine, Message>
   /**
    * Requests a checkpoint that includes everything this node has applied. This node need not be the leader. The promise resolves once a
    * majority has agreed on the checkpoint and `snapshots` holds it. The leader announces the checkpoint to sync sessions, which find it in
-   * `context.anchor`. Concurrent requests share one checkpoint, and an unchanged state needs no new one.
+   * `context.anchor`. Concurrent requests share one checkpoint, and no new checkpoint is taken if the state has not changed since the last one.
    *
-   * Call this method in a task that you pass to `context.start`. Without a quorum, it waits until `signal` aborts or the group closes. It
-   * rejects as a group's `checkpoints.take` does, or with `SYNC_REFUSED` if this node keeps no checkpoints or 64 requests are pending.
+   * Call this method in a task that you pass to `context.start`. While the group has no quorum, the promise stays pending, unless `signal`
+   * aborts or the group closes. It rejects as a group's `checkpoints.take` does, or with `SYNC_REFUSED` if this node keeps no checkpoints or
+   * 64 requests are pending.
    */
   requestCheckpoint?(signal?: AbortSignal): Promise<Anchor>;
 }
@@ -140,7 +144,7 @@ export interface SyncProgress {
   /** A human-readable phase, such as `asking`, `fetching` or `installing`. */
   readonly phase: string;
   readonly bytesDone: number;
-  /** Null while it is not known. */
+  /** The value that `bytesDone` is expected to reach, or null while that is unknown. */
   readonly bytesTotal: number | null;
   /** The bytes that the session has fetched. Set it if `bytesDone` includes data that this node already had. Default: `bytesDone`. */
   readonly bytesFetched?: number;
@@ -150,7 +154,7 @@ export interface SyncProgress {
   readonly peers: readonly PeerId[];
   /** The number of entries or checkpoint chunks that this session has verified and stored, by the peer that sent them. */
   readonly sources: ReadonlyMap<PeerId, number>;
-  /** Estimated milliseconds left, or null. */
+  /** The estimated milliseconds until the session is done, or null if there is no estimate. */
   readonly remainingMs: number | null;
   /** The session's peak memory use for data that was fetched but not yet durable, in bytes. Omit it if it is unknown. */
   readonly mostHeldBytes?: number | null;
@@ -169,19 +173,19 @@ export interface SyncSessionContext<Machine extends AnyStateMachine, Message>
    */
   readonly anchor: Anchor | null;
   /**
-   * True if log entries alone cannot fill the gap, because the leader has compacted them or this node's state is corrupt. The catch-up can
-   * then finish only by installing a checkpoint.
+   * True if this node cannot catch up from log entries alone, because the leader has compacted the missing entries or this node's state is
+   * corrupt. The catch-up can then finish only by installing a checkpoint.
    */
   readonly mustInstall: boolean;
   /**
    * Returns the last known leader, which may have failed since. If this node has stepped down as leader to repair its state, the result is
-   * its own id until it learns of a successor. Therefore choose the peers to fetch from among `bonds`.
+   * its own id until it learns of a successor. Therefore fetch only from peers that are listed in `bonds`.
    */
   leader(): PeerId;
   /**
    * Returns the time at which this node last received a part of a slowly arriving message from `peer`, or minus infinity if there is no
-   * such time. Count the timeout of a request to that peer from this time, because the slow message either is the response or delays it.
-   * The runtime does not call `poll` when the time changes.
+   * such time. Start the timeout of a request to that peer no earlier than this time, because the slow message either is the response or
+   * delays the response. The runtime does not call `poll` when the time changes.
    */
   arrivingAt?(peer: PeerId): number;
   /** The committed cursor that the session must at least reach. It never moves back. */
@@ -190,24 +194,25 @@ export interface SyncSessionContext<Machine extends AnyStateMachine, Message>
   readonly ceiling: Index;
   /**
    * The end of the committed prefix that this node holds. The missing entries start right after it. `log.last` may be higher while the log
-   * still holds entries of a deposed leader. The first append removes those, starting at the first index with a conflicting term.
+   * still holds entries of a deposed leader. The session's first `append` removes the deposed leader's entries, starting at the first index
+   * with a conflicting term.
    */
   readonly verified: Cursor;
   /**
-   * Decodes consecutive entry frames received from a peer, and checks everything except where they join the log. The frames must be
-   * complete, from this cluster, with valid checksums and consecutive indices. Each must have the term that the leader's term table gives
-   * for its index, and none may be above the ceiling.
+   * Decodes consecutive entry frames received from a peer, and validates them, but does not check that they continue this node's log. The
+   * frames must be complete, from this cluster, with valid checksums and consecutive indices. Each must have the term that the leader has
+   * announced for its index, and no index may be above `ceiling`.
    *
    * `append` accepts the returned entries even after a leader change. The bytes still belong to the caller: `append` copies them, and
    * rejects them if they have changed.
    *
    * @throws SmaltiError `SYNC_REFUSED` with the reason. None of the frames can be trusted then. If `details.untold` is set, the peer is
    * not at fault: no leader has yet announced the terms of the entries from `details.index` on. If `mustInstall` is true, no leader will
-   * announce them.
+   * announce those terms.
    */
   verify(frames: Uint8Array): readonly Entry[];
   /**
-   * Appends committed entries. They must start right after `verified` or earlier, and entries already present are skipped. The runtime
+   * Appends committed entries. The first entry's index must be at most `verified.index + 1`, and entries already present are skipped. The runtime
    * checks them as `verify` does, and checks that they continue the log.
    *
    * `done` is called once, when the entries are durable or rejected, but never after the session has ended. It reports `SYNC_REFUSED` for
@@ -220,9 +225,9 @@ export interface SyncSessionContext<Machine extends AnyStateMachine, Message>
    */
   append(entries: readonly Entry[], done: StoreCallback): void;
   /**
-   * Replaces the state with a checkpoint in one durable step. A leader must have announced the checkpoint, and all its chunks must be in
-   * `snapshots`. Afterwards `verified` is at the checkpoint's log position, or beyond it if the log already held the following entries.
-   * Only one install may be in flight. `done` is called once, but never after the session has ended.
+   * Replaces this node's replicated state with a checkpoint, in one durable step. A leader must have announced the checkpoint, and all its
+   * chunks must be in `snapshots`. Afterwards `verified` is at the checkpoint's log position, or beyond it if the log already held the
+   * following entries. Only one install may be in flight. `done` is called once, but never after the session has ended.
    *
    * Errors:
    * - `SYNC_REFUSED`. If `details.part` is set, that chunk is missing or corrupt: fetch it and install again.
@@ -230,7 +235,7 @@ export interface SyncSessionContext<Machine extends AnyStateMachine, Message>
    */
   install(anchor: Anchor, done: StoreCallback): void;
   /**
-   * Lets the runtime apply all entries up to `at`, which must be verified, durable and not above the ceiling.
+   * Lets the runtime apply all entries up to and including `at`, which must be verified, durable and not above `ceiling`.
    *
    * @throws SmaltiError `SYNC_REFUSED` with the reason.
    */

@@ -37,9 +37,9 @@ export interface SyncProvider<Machine extends AnyStateMachine, Message> {
   receive(message: Message, sender: PeerId, context: SyncProviderContext<Machine, Message>): boolean;
 
   /**
-   * Returns the highest index up to which this strategy no longer needs the log, or null to abstain. It must not exceed the commit index.
-   * The runtime calls it before each compaction, and never compacts further than any strategy allows. A provider without this method
-   * abstains. If all abstain, nothing is compacted. Nothing is compacted either if this method returns 0 or throws.
+   * Returns the index of the last log entry that this strategy allows compaction to remove, or null to abstain. The index must not exceed the
+   * commit index. The runtime calls this method before each compaction, and never compacts further than any strategy allows. A provider without this
+   * method abstains. If all providers abstain, nothing is compacted. Nothing is compacted either if this method returns 0 or throws.
    */
   safeToPrunePrefix?(context: SyncProviderContext<Machine, Message>): Index | null;
 
@@ -54,8 +54,8 @@ export interface SyncProvider<Machine extends AnyStateMachine, Message> {
    * The call happens at the same log position on every node. `snapshot` is the state at that position, or null if the state machine has
    * no snapshots. The runtime releases the snapshot when the strategy's next entry is applied or the group closes.
    *
-   * Strategies can be added and removed while the group runs. So a provider may miss markers, and a leader that lacks the strategy never
-   * proposes the entries that the provider feeds.
+   * Strategies can be added and removed while the group runs. So a provider may miss markers, and no such entries are proposed while the
+   * leader lacks the strategy.
    */
   marker?(
     bytes: Uint8Array,

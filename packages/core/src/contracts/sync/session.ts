@@ -6,7 +6,7 @@ import type { AnyStateMachine, CannotSync } from './state-sync.ts';
 
 /**
  * The result of a session's `poll`. `done` ends the session and resumes normal replication. Its value is the durable end of the local
- * log, which must be at or beyond the session's position. `failed` ends the session with an error.
+ * log, which must be at or beyond `context.position`. `failed` ends the session with an error.
  */
 export type SessionPoll = 'pending' | 'again' | { readonly done: Cursor } | { readonly failed: CannotSync };
 
@@ -32,8 +32,8 @@ export interface SyncCloseContext<Message> {
  * group.
  *
  * The session ends when `poll` returns `done` or `failed`, its no-progress deadline passes, the leader turns out to be able to send the
- * missing entries itself, the disk is full, or this node is elected. It survives a leader change, because committed entries stay committed.
- * When it ends, its context is revoked and the signals of its tasks are aborted.
+ * missing entries itself, the disk is full, or this node is elected. If another node becomes leader, the session continues, because committed
+ * entries stay committed. When the session ends, its context is revoked and the signals of its tasks are aborted.
  *
  * A session fails if one of its methods throws, or if it makes no progress for 30 seconds. The next strategy then continues from the
  * entries already appended. The reference lists [all failures and their time limits](docs/reference/state-sync.md#failures-of-a-session).
@@ -46,8 +46,9 @@ export interface SyncSession<Machine extends AnyStateMachine, Message> {
   readonly chosenStrategy?: string | undefined;
   /**
    * Advances the session. The runtime calls it before any other method. It calls it again after any other method or context callback, when
-   * `context.wakeAfter` expires, and when the leader, peer connections, send capacity, `position` or `ceiling` change. It has the same
-   * budget per event loop turn as a provider's `poll`. The cursor in `done` must be on disk: the runtime checks it against the log.
+   * `context.wakeAfter` expires, and when the leader, peer connections, send capacity, `position` or `ceiling` change. As for a provider's
+   * `poll`, each event loop turn allows a fixed number of `again` results and a fixed amount of time. If the result is `{ done }`, the log
+   * must be durable up to that cursor: the runtime checks the cursor against the log.
    */
   poll(context: SyncSessionContext<Machine, Message>): SessionPoll;
 
@@ -57,12 +58,12 @@ export interface SyncSession<Machine extends AnyStateMachine, Message> {
    */
   estimate?(context: SyncSessionContext<Machine, Message>): SyncCost | null;
 
-  /** Handles a message that the local provider passed on. Called once per message, in the order each peer sent them. */
+  /** Handles a message for which the `receive` of this node's provider returned false. Called once per message, in the order each peer sent them. */
   receive(message: Message, sender: PeerId, context: SyncSessionContext<Machine, Message>): void;
 
   /**
-   * Reports what the leader has sent during the session: `count` entries totalling `bytes`, right after `position`. The runtime buffers
-   * them up to a limit, and appends them with the normal consistency check when the session is done.
+   * Notifies the session of entries that the leader has sent during the session: `count` entries totalling `bytes`, right after `position`.
+   * The runtime buffers them up to a limit, and appends them with the normal consistency check when the session is done.
    */
   buffer?(
     position: Cursor,

@@ -9,11 +9,12 @@ export interface Anchor {
 }
 
 /**
- * Lets a provider or session read and lease the group's local checkpoints. The methods are those of a {@link SnapshotStore}. The owner is
- * that provider or session. Callbacks never overlap other calls to the owner, and never come after the owner has ended.
+ * Lets a provider or session read and lease the group's local checkpoints. The methods are those of a {@link SnapshotStore}. That provider or
+ * session is the view's *owner*. The view's callbacks never run during another call to the owner, and never come after the owner has ended.
  *
- * An owner may have at most 256 reads in flight and 16 live leases. More fail with `SYNC_REFUSED`. A lease lasts at most two minutes unless
- * it is renewed. When the owner ends, its leases are left to expire, so that the next session finds the chunks that were already fetched.
+ * An owner may have at most 256 reads in flight and 16 live leases. A further read or lease fails with `SYNC_REFUSED`. A lease lasts at most
+ * two minutes unless it is renewed. When the owner ends, its leases are left to expire, so that the next session finds the chunks that were
+ * already fetched.
  */
 export interface SnapshotView {
   /** Returns the complete checkpoints on this node, like {@link SnapshotStore.manifests}. */
@@ -42,6 +43,9 @@ export interface SnapshotView {
 export interface SnapshotWriter extends SnapshotView {
   /** Like {@link SnapshotStore.hasTree}. It is absent if the store lacks the method. */
   hasTree?(name: ChunkName): boolean;
-  /** Like {@link SnapshotStore.put}. At most 64 puts and 16 MiB may be in flight, though a single put may be larger. More are rejected. */
+  /**
+   * Like {@link SnapshotStore.put}. At most 64 puts and 16 MiB may be in flight, though a single put may be larger. A put beyond these limits
+   * is rejected.
+   */
   put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback): void;
 }

@@ -22,8 +22,8 @@ export type AnyStateMachine = StateMachine<any, any, any>;
  * | {@link StateSyncProvider} | that of the group | every node, in every role | serves state to sessions on other nodes |
  * | {@link StateSyncSession} | one catch-up attempt | the lagging follower | fetches, verifies and submits state |
  *
- * They exchange the strategy's own messages, which the group carries without reading them. Every node runs the providers of all the group's
- * strategies. Options set only the order in which a node tries them for its own sessions.
+ * Providers and sessions exchange the strategy's own messages, which the group carries without reading them. Every node runs the providers of
+ * all the group's strategies. A node's options set only the order in which it tries the strategies for its own sessions.
  *
  * A strategy cannot break consensus. The runtime validates its writes (see {@link SyncSessionContext}), and an error that a session throws
  * only ends that session.
@@ -62,13 +62,13 @@ export interface StateSync<Machine extends AnyStateMachine, Message> {
 
   /**
    * Creates a session. Called whenever this node lacks committed entries that are too old for the leader to send by normal replication. If
-   * every strategy fails, it is called again after a pause for as long as the gap remains. It is never called while this node has
-   * another session for the group. An error counts as a failed session.
+   * every strategy fails, the runtime pauses and calls this method again, for as long as the node lacks those entries. It is never called
+   * while this node has another session for the group. An error counts as a failed session.
    *
    * @param position the committed cursor that the session must at least reach. It is never beyond `leaderCommit`.
    * @param leaderCommit the highest index that may be fetched from peers now. `context.ceiling` tracks this limit as it rises.
-   * @param entries the entries that the leader sent, starting right after `position`. They are for information only: the runtime buffers
-   *   them and appends them when the session is done.
+   * @param entries the entries that the leader sent, starting right after `position`. The session need not append them: the runtime buffers
+   *   them, and appends them itself when the session is done.
    */
   createSession(
     context: SyncSessionContext<Machine, Message>,

@@ -33,8 +33,9 @@ export interface BondCredentials {
   /** The id of the network, which both sides must share. */
   readonly network: NetworkId;
   /**
-   * Returns the ids under which this node knows the group: its current id first, then those derived from its other accepted keys. An
-   * initialized acceptor answers with its first id, and an uninitialized node adopts the id that the acceptor sent.
+   * Returns the ids under which this node knows the group: its current id first, then those derived from its other accepted keys. In a
+   * handshake, an accepting node that belongs to a cluster answers with its first id. A node that belongs to no cluster yet adopts the id
+   * that the accepting node sent.
    */
   groups(): readonly GroupId[];
   /** Returns the accepted keys, the preferred one first. There are at most 8, and each is at least 16 bytes long. */
@@ -73,7 +74,7 @@ export interface Refusal {
  * One side sends pulses (`beat`) and the other confirms them (`confirm`). The two sides agree on what a pulse means through messages on the bond's
  * control lane, which are ordered with pulses and their answers.
  *
- * Beating and confirming both expire unless they are renewed, so a group never looks alive just because its process is alive.
+ * The effects of `beat` and `confirm` both expire unless the group calls them again, so a group never looks alive just because its process is alive.
  */
 export interface BondPulse {
   /** Lists this bond in outgoing pulses, about every `everyMs`, until `untilMs` on the monotonic clock. */
@@ -99,7 +100,7 @@ export interface Bond {
   readonly peer: PeerIdentity;
   /** The group that both sides agreed on. */
   readonly group: GroupId;
-  /** The group protocol version to speak: the highest that both know. */
+  /** The group protocol version to speak: the highest that both nodes support. */
   readonly protocol: number;
   /**
    * Queues a message. Returns false, and drops the message, if the lane's queue is full or the bond has ended. Consensus tolerates dropped messages,
@@ -120,7 +121,7 @@ export interface Bond {
 
 /** The events of a group's bonds. The transport emits them one at a time, and never from inside a call to the transport. */
 export interface BondEvents {
-  /** A bond was established. There is at most one per (id, incarnation) at a time. */
+  /** A bond was established. There is at most one bond per peer (id and incarnation) at a time. */
   bonded(bond: Bond): void;
   /** A whole message has arrived. The receiver owns the bytes. */
   message(bond: Bond, lane: Lane, bytes: Uint8Array): void;
@@ -163,11 +164,11 @@ export interface TransportGroup {
   /** Stops dialling `address`. An existing bond stays open. */
   undial(address: string): void;
   /**
-   * Returns the node that answers at a dialled address: a bonded peer or this node itself. Returns null if that is not known. By default,
-   * a node is taken to answer only at the address that it advertises.
+   * Returns the node that answers at a dialled address: a bonded peer or this node itself. Returns null if the node is not known. If a
+   * transport omits this method, a node is taken to answer only at the address that it advertises.
    */
   nodeAt?(address: string): MemberKey | null;
-  /** Notifies every peer of the departure and stops. No events follow. */
+  /** Notifies every peer that this node is closing the group, and stops. No events follow. */
   close(): void;
 }
 
@@ -179,11 +180,14 @@ export interface TransportGroup {
 export interface Transport {
   /** Names the plugin, its version, and the version of the contract that it implements. */
   readonly descriptor: PluginDescriptor;
-  /** The address at which peers can dial this node. It is empty if the node does not listen or does not know it yet, and may change. */
+  /**
+   * The address at which peers can dial this node. It is empty if the node does not listen, or does not know its address yet. The address may
+   * change.
+   */
   readonly address: string;
   /**
-   * Returns false if the address does not identify one host, like the wildcard `0.0.0.0:9001`. No member is listed at such an address. By
-   * default every address is accepted.
+   * Returns false if the address does not identify one host, like the wildcard `0.0.0.0:9001`. The group's configuration never lists a member
+   * at such an address. By default every address is accepted.
    */
   isPlace?(address: string): boolean;
   /**

@@ -61,7 +61,7 @@ export interface KeptLogs {
  * `LogStore` on top of it. The store makes one call at a time, and waits for each promise to settle.
  *
  * Errors:
- * - A `DiskError` with code `full` rejects the changes. None of them may be stored, and the store keeps running.
+ * - A `DiskError` with code `full` rejects the changes. The medium must then have stored none of them, and the store keeps running.
  * - Any other error is fatal, even a plain `ENOSPC`, which may have left half a write behind. A `SmaltiError` is passed on unchanged.
  *   An `InvariantError` or `DecodeError` is reported as corruption.
  */

@@ -9,7 +9,7 @@ export interface BondLimits {
   readonly controlQueueBytes: number;
   /** The number of bytes that may be queued in a link's bulk lane before `send` returns false. An empty lane always accepts one message. */
   readonly bulkQueueBytes: number;
-  /** The timeout for connecting, and then again for the handshake, in milliseconds. */
+  /** The timeout in milliseconds for connecting. The handshake then has a separate timeout of the same length. */
   readonly handshakeMs: number;
   /** The maximum number of bonds and handshakes on one link. */
   readonly maxBondsPerLink: number;
@@ -21,7 +21,7 @@ export interface BondLimits {
   readonly pingMs: number;
   /** Milliseconds of silence after which a link is dead. */
   readonly deadMs: number;
-  /** The milliseconds within which a link that is suspected dead must respond. */
+  /** The milliseconds within which a link that is suspected dead must receive something after a ping. Otherwise the link counts as dead. */
   readonly probeMs: number;
 }
 

@@ -98,7 +98,7 @@ export class Switchboard {
     this.#groups.delete(group);
   }
 
-  /** Stops opening bonds on a link, and removes it if it has ended. */
+  /** Stops opening bonds on a link, and removes the link if it has ended. */
   forget(session: LinkSession, ended: boolean): void {
     if (this.#outgoingSessions.get(session.address) === session)
       this.#outgoingSessions.delete(session.address);

@@ -30,7 +30,7 @@ import {
 // Every message begins with its kind and the handshake's version. The numbers are part of the wire format.
 const KINDS = ['open', 'challenge', 'prove', 'bonded', 'refuse'] as const;
 
-/** The refusal codes in the order of their numbers on the wire: append only. */
+/** The refusal codes, in the order of their numbers on the wire. New codes may be added only at the end. */
 export const REFUSAL_CODES: readonly Refusal['code'][] = Object.freeze([
   'BAD_HANDSHAKE',
   'UNKNOWN_GROUP',
@@ -51,7 +51,7 @@ const ADDRESS_PATTERN = new RegExp(`^[\\x21-\\x7e]{0,${MAX_ADDRESS_CHARS}}$`);
 // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what must not reach a log or a terminal
 const UNPRINTABLE = /[\u0000-\u001f\u007f-\u009f\u2028\u2029\u202a-\u202e\u2066-\u2069]/g;
 
-/** The bytes of a message; equal messages give equal bytes. */
+/** Encodes a handshake message. Equal messages give equal bytes. */
 export function encodeHandshake(message: HandshakeMessage): Uint8Array {
   const writer = new ByteWriter(512);
   writer.u8(KINDS.indexOf(message.kind)).u8(HANDSHAKE_VERSION);

@@ -50,8 +50,9 @@ export interface Challenge {
 export interface Prove {
   readonly kind: 'prove';
   /**
-   * The id of the most recent bond with the acceptor whose end the opener has seen ({@link BOND_ID_BYTES} long), or zeros. If the
-   * acceptor still considers a bond with the opener alive, it replaces that bond only if the bond has this id.
+   * The id of the opener's most recent bond with the acceptor that the opener knows to have ended, or zeros if there is none. The id is
+   * {@link BOND_ID_BYTES} long. If the acceptor still considers a bond with the opener alive, it replaces that bond only if the bond has this
+   * id.
    */
   readonly previous: Uint8Array;
   /** One proof for each key that the opener accepts. There are 1 to {@link MAX_KEYS} proofs, each {@link PROOF_BYTES} long. */

@@ -32,7 +32,7 @@ export interface ByteStream {
   on(event: 'data', listener: (chunk: Uint8Array) => void): unknown;
   /** Subscribes to the end of the stream. */
   on(event: 'end' | 'close' | 'error', listener: (error?: unknown) => void): unknown;
-  /** Sends bytes, and calls `done` when the stream can take more. A stream that is still connecting must hold them back. */
+  /** Sends bytes, and calls `done` when the stream can take more. A stream that is still connecting must buffer the bytes until it has connected. */
   write(bytes: Uint8Array, done: (error?: unknown) => void): unknown;
   /** Ends the stream after the bytes that were written. */
   end(): unknown;

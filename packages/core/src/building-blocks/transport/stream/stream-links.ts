@@ -10,7 +10,7 @@ const MAX_UNAUTHENTICATED_STREAMS = 64;
 /** All unauthenticated streams together may have sent this much, which bounds their pending handshakes. */
 const MAX_UNAUTHENTICATED_BYTES = 8 * 1024 * 1024;
 
-/** The options of {@link StreamLinks}. A node passes the ports to `plugins.transport`. */
+/** The options of {@link StreamLinks}. A node passes the platform ports (`clock`, `scheduler` and so on) to the function in `plugins.transport`. */
 export interface StreamLinksOptions<Stream extends ByteStream = ByteStream>
   extends Omit<SwitchboardDeps, 'limits' | 'connect'> {
   /**
