@@ -155,8 +155,8 @@ export function isKnownKind(kind: number): kind is EntryKind {
 }
 
 /**
- * Concatenates the entries' frames. Returns a view if the frames are already contiguous in memory, as those created or read together are, and
- * a copy otherwise.
+ * Concatenates the entries' frames. Returns a view if the frames are already contiguous in memory, as those from one call of
+ * `readFrames` are, and a copy otherwise.
  */
 export function joinFrames(entries: readonly Entry[]): Uint8Array {
   const first = entries[0]?.frame;

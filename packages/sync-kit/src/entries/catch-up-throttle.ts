@@ -65,7 +65,7 @@ export class CatchUpThrottle {
     this.#pace.spend(bytes, Math.max(this.#settings.busyBytesPerSecond, COMMIT_RATE_FACTOR * growth), now);
   }
 
-  /** Returns true if the rate limit applies now: `busyBytesPerSecond` is set, and the group counts as committing. */
+  /** Returns true if the rate limit applies now: `busyBytesPerSecond` is above 0, and the group counts as committing. */
   isBusy(now: number): boolean {
     return this.#settings.busyBytesPerSecond > 0 && now < this.#busyUntil;
   }

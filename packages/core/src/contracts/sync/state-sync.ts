@@ -67,7 +67,7 @@ export interface StateSync<Machine extends AnyStateMachine, Message> {
    *
    * @param position the committed cursor that the session must at least reach. It is never beyond `leaderCommit`.
    * @param leaderCommit the highest index that may be fetched from peers now. `context.ceiling` tracks this limit as it rises.
-   * @param entries the entries that the leader sent, starting right after `position`. The session need not append them: the runtime buffers
+   * @param entries the entries that the leader sent, starting right after `position`. They are for information only: the runtime buffers
    *   them, and appends them itself when the session is done.
    */
   createSession(
