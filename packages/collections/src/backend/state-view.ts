@@ -148,7 +148,7 @@ export interface LocalCopy extends Disposable {
 /**
  * A live local copy of one collection. `subscribe` and `getSnapshot` work unbound, as React's `useSyncExternalStore` calls them.
  *
- * `getSnapshot` throws once the mirror is closed, and that error reaches React's error boundary. So close a mirror only after its
+ * Any error of `getSnapshot` reaches React's error boundary. `getSnapshot` throws once the mirror is closed, so close a mirror only after its
  * components have unmounted. For hydration, the hook's third argument must return the content that the server has rendered, so send that
  * content with the page.
  */

@@ -155,7 +155,10 @@ export interface ScheduledTask {
   readonly hasOpenAttempt?: boolean;
   /** The number of attempts so far. `retry` resets it to 0. */
   readonly attempts: number;
-  /** The reason and the message of the last failure; null if the task has not failed since it was scheduled, or since `retry` was called. */
+  /**
+   * The reason and the message of the last failure; null before the first failure. `retry` or `runNow` on a failed task resets it to
+   * null.
+   */
   readonly error: string | null;
 }
 

@@ -110,7 +110,10 @@ export interface RecentRun {
 export interface ScheduleState extends Omit<Spec, 'overlap'>, Pick<TimingOptions, 'overlap'> {
   /** The next occurrence, or null if there is none. It is in the past while it is overdue, as when no process runs a declared schedule. */
   readonly nextAt: Date | null;
-  /** The last occurrence that was enqueued or skipped, or null before the first. Runs from `runSchedule` or `runNow` do not count. */
+  /**
+   * The last occurrence that was enqueued or skipped. Runs from `runSchedule` or `runNow` do not count. It is null before the first
+   * occurrence, and is reset to null when the clocks are set back by more than about three hours.
+   */
   readonly lastAt: Date | null;
   /** The last ten outcomes, beginning with the one that ended last. */
   readonly runs: readonly RecentRun[];
