@@ -586,7 +586,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
         kind: '`command`, `query` or `action`',
         ...HANDLER_LABEL,
         outcome:
-          "`ok`; `rejected`, whatever reason the handler gave; or a reason for which Smalti failed the call, such as `exception`",
+          '`ok`; `rejected`, whatever reason the handler gave; or a reason for which Smalti failed the call, such as `exception`',
       },
     ),
     gauge(

@@ -513,7 +513,7 @@ export const SETTINGS = {
     option: 'archiveGenerations',
     type: valueType(countCheck(1_000), 'count', 'number'),
     defaultText: '2',
-    help: 'How many of the newest generations the archive keeps. A generation is one full backup and the incremental ones that build on it. The archive also keeps the generations of the last 24 hours, unless you explicitly set this to 1 or 2.',
+    help: 'How many of the newest generations the archive keeps. A generation is one full backup and the incremental ones that build on it. The archive also keeps the generations of the last 24 hours, unless you explicitly set this to 1 or 2, or set the archive days to 0.',
   },
   archiveDays: {
     flag: 'archive-days',
