@@ -22,7 +22,7 @@ const PACK_ID_PATTERN = /^[0-9a-f]{64}$/;
 /** Layout 2 records the ancestry of each object. Releases 0.3.0 to 0.6.0 know only layout 1. */
 export type Layout = 1 | 2;
 
-/** A log index and its time in milliseconds. The time is group time, unless the member that provides the point specifies calendar time. */
+/** A log index and its time in milliseconds. The property or method that provides the point determines whether that is group or calendar time. */
 export interface LogPoint {
   readonly index: number;
   readonly time: number;

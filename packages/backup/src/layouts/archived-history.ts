@@ -42,8 +42,8 @@ export class ArchivedHistory {
   /** The host of the last leader that wrote this history, or null if the archive does not record it. */
   readonly host: string | null;
   /**
-   * Identifies the cluster and the log index from which this cluster was restored or recovered. It is null if the archive records no origin:
-   * the cluster began empty, or a release up to 0.6.0 restored or recovered it.
+   * Identifies the cluster and the log index from which this cluster was restored or recovered. It is null if the archive records no origin,
+   * for example because the cluster began empty, or because the archive uses layout 1.
    */
   readonly origin: ClusterOrigin | null;
   /**
@@ -291,8 +291,8 @@ export interface ArchivedCluster {
   /** The hosts that last wrote the cluster's histories, without duplicates. This field and `origin` are absent if the archive records neither. */
   readonly hosts?: readonly string[];
   /**
-   * Identifies the cluster and the log index from which this cluster was restored or recovered. It is null if the archive records no origin:
-   * the cluster began empty, or a release up to 0.6.0 restored or recovered it.
+   * Identifies the cluster and the log index from which this cluster was restored or recovered. It is null if the archive records no origin,
+   * for example because the cluster began empty, or because the archive uses layout 1.
    */
   readonly origin?: ClusterOrigin | null;
 }

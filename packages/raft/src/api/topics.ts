@@ -52,7 +52,7 @@ export interface GroupTopics {
   peers(): readonly TopicPeer[];
   /**
    * Calls `done` once none of this node's send queues to the members is congested, which may be at once, or else after `timeoutMs`. Later
-   * calls do not wait for a queue that was still congested at that timeout.
+   * calls do not wait for a queue that was still congested at that timeout, until that queue has been empty again.
    */
   whenUncongested(timeoutMs: number, done: () => void): void;
   /** True while this node's send queue to any member is congested, even if `whenUncongested` no longer waits for that queue. */

@@ -22,7 +22,7 @@ export interface AutopilotOptions {
  * The default membership policy:
  *
  * - Learners that keep up are promoted, as long as the number of voters stays odd and every voter responds. If the only voter is
- *   [ephemeral](docs/reference/members.md#durable-and-ephemeral-members), a second voter is allowed too.
+ *   [ephemeral](docs/reference/members.md#durable-and-ephemeral-members), an ephemeral learner is also promoted as a second voter.
  * - A silent (unresponsive) voter swaps roles with a learner: after `promoteAfterMs` if the voter is ephemeral or stopped cleanly, else after
  *   `replaceAfterMs`.
  * - Durable members outrank ephemeral ones: they are promoted first, and keep their votes during a restart. A durable learner takes over
@@ -31,8 +31,8 @@ export interface AutopilotOptions {
  *   the group then has fewer voters than its target.
  * - A node that lost its disk replaces its old incarnation once it has caught up.
  * - Observers and ephemeral learners are removed if they stay silent.
- * - A [stalled](docs/reference/members.md#stalled-members) member is never promoted or removed. After `replaceAfterMs`, a stalled voter is
- *   treated like a silent one.
+ * - A [stalled](docs/reference/members.md#stalled-members) member is never promoted or removed. A voter that has been stalled for
+ *   `replaceAfterMs` is treated as if it had been silent for that long.
  *
  * @throws SmaltiError `BAD_OPTION` if `maxVoters` is even, because one voter fewer tolerates as many failures.
  */
