@@ -28,7 +28,7 @@ import { call, type Steps, TimeSlice } from '@smalti/core/steps';
 import { type GenesisEntry, openGenesisEntry } from '../bootstrap/bootstrap.ts';
 import { decodeEntryConfiguration } from '../engine/log/log.ts';
 
-/** The default milliseconds of reading after which the reader yields to the event loop. */
+/** The milliseconds of reading after which the reader yields to the event loop. */
 const SLICE_MS = 5;
 
 /** The dependencies of a checkpoint reader. */
@@ -51,12 +51,12 @@ export class CheckpointReader {
   readonly #timeSlice: TimeSlice;
   #rootBytes = 0;
 
-  constructor(deps: CheckpointReaderDeps, anchor: Anchor, over: () => boolean, sliceMs = SLICE_MS) {
+  constructor(deps: CheckpointReaderDeps, anchor: Anchor, over: () => boolean, sliceFactor = 1) {
     this.#deps = deps;
     this.#anchor = anchor;
     this.#isCancelled = over;
     this.#timeSlice = new TimeSlice(deps.clock, deps.scheduler, {
-      ms: sliceMs,
+      ms: sliceFactor * SLICE_MS,
       most: Number.POSITIVE_INFINITY,
     });
   }

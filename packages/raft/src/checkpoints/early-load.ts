@@ -1,8 +1,11 @@
 import type { Anchor, ChunkName, SnapshotStore } from '@smalti/core';
 import { run, type Steps } from '@smalti/core/steps';
 import { CheckpointReader } from './checkpoint-reader.ts';
-import { INCOMING_SLICE_MS, IncomingChunks } from './incoming-chunks.ts';
+import { IncomingChunks } from './incoming-chunks.ts';
 import { type LoadDeps, type LoadedCheckpoint, loadSteps } from './load.ts';
+
+/** The reader's time slices are this many times their usual length, so that it keeps pace with the arriving chunks. */
+const SLICE_FACTOR = 4;
 
 /** The dependencies of {@link EarlyLoad}. */
 export interface EarlyLoadDeps extends Omit<LoadDeps, 'store'> {
@@ -34,7 +37,7 @@ export class EarlyLoad {
       { ...deps, store: { get } },
       anchor,
       () => this.#isOver,
-      INCOMING_SLICE_MS,
+      SLICE_FACTOR,
     );
     run(loadSteps(reader, anchor, deps.machine), (_, loaded) => {
       this.#loadedCheckpoint = loaded ?? null;

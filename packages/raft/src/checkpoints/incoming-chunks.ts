@@ -5,12 +5,10 @@ import { TimeSlice } from '@smalti/core/steps';
 /** The maximum bytes of chunks held in memory for the reader. Further chunks are read from the store. */
 const MAX_HELD_BYTES = 64 * 1024 * 1024;
 /**
- * The milliseconds of reading in one turn of the event loop. Receiving one message takes about as long, so with shorter slices the chunks
- * would pile up in memory.
+ * Limits reading per event loop turn, in milliseconds and in deliveries of chunks. Receiving takes about as long in each turn, so with a
+ * shorter time the chunks would pile up in memory.
  */
-export const INCOMING_SLICE_MS = 20;
-/** Limits reading per event loop turn, in milliseconds and in deliveries of chunks. */
-const TURN_LIMITS = { ms: INCOMING_SLICE_MS, most: 8 };
+const TURN_LIMITS = { ms: 20, most: 8 };
 
 type ChunkCallback = StoreCallback<Uint8Array | null>;
 
