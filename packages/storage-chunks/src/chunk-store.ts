@@ -85,7 +85,11 @@ export class ChunkStore implements SnapshotStore {
       options: env.options,
       storedBytes: () => files.storedBytes,
       checkpointBytes: () => Math.max(0, ...this.#manifests.map(({ bytes }) => bytes)),
-      runRound: (done) => this.#collector.runRound(done),
+      runRound: (done) =>
+        this.#collector.runRound((result) => {
+          dropSpareWriter();
+          done(result);
+        }),
     });
     this.#journal = new Journal(env, index, files, this.#schedule);
     if (deps.canReadNow) this.getNow = (name) => (this.#journal.fault === null ? files.getNow(name) : null);
