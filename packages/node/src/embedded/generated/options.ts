@@ -8,61 +8,61 @@ import type { OpenTelemetryMeter, OpenTelemetryTracer } from '../../telemetry/op
 
 /** The options that make a process a member of a group. */
 export interface MemberOptions extends ServerOptions {
-  /** The permanent name of this process in the group: 1 to 64 characters of `A-Z a-z 0-9 . _ -`. It is derived from the address by default. With `join` or `discover`, a process keeps the name in its data directory, so its address may change. */
+  /** The permanent name of this process in the group: 1 to 64 characters of `A-Z a-z 0-9 . _ -`. It is derived from the address by default. With `join` or `discover`, a process reuses the name that is stored in its data directory, so its address may change. */
   readonly id?: string;
-  /** The data directory. It is created if it is missing, and no other process may use it. Omit it and `listen` to keep everything in memory. */
+  /** The data directory. It is created if it is missing, and no other process may use it. Omit both `data` and `listen` to keep everything in memory. */
   readonly data: string;
   /** The address on which this process accepts connections from its peers. It requires `data` and `key`. Omit it for a group of one without a port. */
   readonly listen: string;
   /** The address that peers dial, if it differs from the listen address, as with the published port of a container. */
   readonly advertise?: string;
-  /** The addresses of the other processes of a new group, exactly as they appear in their `listen` or `advertise`. Processes that name each other bootstrap the group together. Omit it for a group of one, and with `join`. */
+  /** The addresses of the other processes of a new group, exactly as they appear in their `listen` or `advertise`. Processes that name each other bootstrap the group together. Omit `peers` for a group of one, or if you set `join`. */
   readonly peers?: readonly string[];
   /** Join the group that has a member at one of these addresses. */
   readonly join?: readonly string[];
-  /** Find the other nodes in DNS: dns:NAME:PORT for A and AAAA records, or dns:_SERVICE._tcp.NAME for SRV records. A new node joins the cluster that it finds; smalti init creates the first one. */
+  /** Find the other nodes in DNS: dns:NAME:PORT for A and AAAA records, or dns:_SERVICE._tcp.NAME for SRV records. A new node joins the cluster that it finds; smalti init creates the cluster if none exists yet. */
   readonly discover?: string;
   /** With discovery, create a cluster without smalti init. For development only: if all members are missing from discovery, new nodes create a second, empty cluster. */
   readonly autoInit?: boolean;
-  /** The odd number of voters that the group aims for. The group stores the initial value; change it later with smalti voters. */
+  /** The odd number of voters that the group aims for. The group stores the initial value, so use smalti voters, not this setting, to change it later. */
   readonly voters?: number;
-  /** The data directory does not outlive this process. The node leaves the group when it stops. If it crashes, the group soon replaces and removes it. The node reports ready only when it is safe to stop another node. */
+  /** Declares that the data directory does not outlive this process. The node leaves the group when it stops. If the node crashes, the group soon replaces and removes it. The node reports ready only when it is safe to stop another node. */
   readonly ephemeral?: boolean;
-  /** The group key: a random secret of 16 bytes or more, the same for all members. The content of a key file works too, with several keys and comments. */
+  /** The group key: a random secret of 16 bytes or more, the same for all members. You can also pass the content of a key file, which may have several keys and comments. */
   readonly key: string | Uint8Array | undefined;
   /** Belong only to the cluster with this id, and never bootstrap a new one. The id is `cluster` in the status. */
   readonly cluster?: string;
-  /** The group id, needed once the key that the group was bootstrapped with has been removed. The id is `group` in the status. */
+  /** The group id, needed once the key that the group was bootstrapped with is no longer among the keys of this node. The id is `group` in the status. */
   readonly group?: string;
-  /** One of normal, reluctant (leads only if no other node can) and observer (reads and writes, but never votes). Default: normal. */
+  /** One of normal, reluctant (leads only if no other node can) and observer (serves reads and writes, but never votes). Default: normal. */
   readonly preference?: Preference;
-  /** Add a process to the group only if its ticket has a join grant for its node id. The leader checks this, so set it on all nodes. */
+  /** Add a process to the group only if its ticket has a join grant for its node id. The leader checks the ticket, and any voter may become the leader, so set this on all nodes. */
   readonly requireJoinTicket?: boolean;
-  /** The ticket with which this node asks to join a group that requires one. A member does not need it again. */
+  /** The ticket with which this node asks to join a group that requires one. Once the node is a member, it no longer needs the ticket. */
   readonly joinTicket?: string | undefined;
-  /** The memory limit of this process, in bytes. At the limit, writes that need more memory are refused. Default: derived from the heap and the container, which also cap it. */
+  /** The memory limit of this process, in bytes. At the limit, writes that need more memory are refused. Default: derived from the limits of the heap and the container, which also cap a value that you set. */
   readonly maxMemoryBytes?: number;
-  /** Keyspace notifications for this node's subscribers, in Redis's flags, such as KEA. CONFIG SET overrides it on all nodes. Default: none. */
+  /** The keyspace notifications that this node's subscribers receive, given as Redis's flags, such as KEA. CONFIG SET overrides this setting on all nodes. Default: none. */
   readonly notifyKeyspaceEvents?: string;
-  /** The master names that this node lists for Redis Sentinel clients. Separate several with commas, and give all nodes the same. Default: mymaster. */
+  /** The master names that this node lists for Redis Sentinel clients. Separate several with commas, and give all nodes the same names. Default: mymaster. */
   readonly sentinelNames?: string | readonly string[];
-  /** Back up checkpoints and the log to this directory or s3://bucket/prefix, from which new nodes also fetch the state. S3 credentials come from the AWS_* variables. */
+  /** Back up checkpoints and the log to this directory or s3://bucket/prefix. New nodes also fetch the state from there. S3 credentials come from the AWS_* variables. */
   readonly archive?: string;
   /** Take a checkpoint for the archive at least this often while the state changes, such as 15m. Default: 900000. */
   readonly archiveEveryMs?: number | string;
-  /** How many of the newest generations the archive keeps. Each is a full copy with its increments. Without this setting, the archive also keeps the generations of the last 24 hours; setting it to 1 or 2 turns that off. Default: 2. */
+  /** How many of the newest generations the archive keeps. A generation is one full backup and the incremental ones that build on it. The archive also keeps the generations of the last 24 hours, unless you explicitly set this to 1 or 2, or set the archive days to 0. Default: 2. */
   readonly archiveGenerations?: number;
   /** The number of previous days for which the archive also keeps the last checkpoint of the day. Default: 7. */
   readonly archiveDays?: number;
-  /** With 2, the group switches to layout 2 of the archive even if another cluster uses the same location. Releases up to 0.6.0 then refuse to restore from that location. Default: auto. */
+  /** With the value 2, the group switches to layout 2 of the archive's objects even if another cluster uses the same location. Releases up to 0.6.0 then refuse to restore from that location. Default: auto. */
   readonly archiveLayout?: 'auto' | '2';
   /** How long a Lua script may run while this node leads, such as 3s; at most 4s. All writes wait meanwhile. Default: 2000, or a quarter of electionMinMs if that is more. */
   readonly scriptTimeLimitMs?: number | string;
-  /** Refuse a client's call of a defined machine if this node cannot check it with its schema, as with some calls of clients up to release 0.5.0. By default such a call passes with a warning. */
+  /** Refuse a client's call of a machine from defineMachine if this node cannot check the input against the call's schema, as with some calls of clients up to release 0.5.0. By default the node runs such a call, and logs a warning. */
   readonly requireCheckedInput?: boolean;
-  /** How long a client's query of a custom state machine may run, such as 500ms; 0 means no limit. The node does nothing else meanwhile. A service ignores this, and limits a query like a command. Default: 2000 for a defined machine, and 0 for a hand-written one. */
+  /** How long a client's query of a custom state machine may run, such as 500ms; 0 means no limit. The node does nothing else meanwhile. A service ignores this setting: its queries have the same time limit as its commands. Default: 2000 for a machine from defineMachine, and 0 for a hand-written one. */
   readonly clientQueryTimeoutMs?: number | string;
-  /** How long the leader of a service waits for its running actions before it stops or hands over, such as 20s. Give the process five seconds more to stop. Default: 4000. */
+  /** How long the leader of a service waits for its running actions before it stops or transfers leadership, such as 20s. A supervisor should wait five seconds longer than this before it kills the process. Default: 4000. */
   readonly actionDrainTimeoutMs?: number | string;
   /** The heartbeat interval and the election timeouts. */
   readonly timing?: Section<'timing'>;
@@ -70,13 +70,13 @@ export interface MemberOptions extends ServerOptions {
   readonly limits?: Section<'limits'>;
   /** When checkpoints are taken, and how fast they are written. */
   readonly checkpoints?: Section<'checkpoints'>;
-  /** Makes a custom state machine read its checkpoint on demand, so that the state may exceed memory. Give `true`, or the limits `cacheBytes` and `overlayBytes` of `PagingOptions`. Default: false. */
+  /** Makes a custom state machine read its checkpoint on demand, so that the state may exceed memory. Give `true`, or an object with the limits `cacheBytes` and `overlayBytes` of `PagingOptions`. Default: false. */
   readonly paging?: boolean | Section<'paging'>;
-  /** A custom state machine: the result of `defineService` or `defineMachine`, a function that returns a new `StateMachine`, or an object whose `open` does. Default: the built-in keyspace. */
+  /** A custom state machine: the result of `defineService` or `defineMachine`, a function that returns a new `StateMachine`, or an object whose `open` method returns one. Default: the built-in keyspace. */
   readonly machine?: MachineFactory | MachineOpener;
   /** Replaces the stores or the transport, and adds an archive, sync strategies, discovery or a ticket validator. */
   readonly plugins?: Plugins;
-  /** Receives the log: `console`, pino, winston, or any object with some of their methods. Default: warnings and errors on stderr. */
+  /** Receives the log messages: `console`, pino, winston, or any object with some of their methods. Default: warnings and errors on stderr. */
   readonly logger?: LoggerLike;
   /** A `Meter` of `@opentelemetry/api`. It receives the metrics that a node exports to Prometheus. */
   readonly meter?: OpenTelemetryMeter;
@@ -96,23 +96,23 @@ export interface ServerOptions {
   readonly password?: string | readonly string[] | undefined;
   /** A file with the passwords for Redis and HTTP clients, one on each line. It is reloaded when it changes. */
   readonly passwordFile?: string;
-  /** Without a password, serve only clients on this machine. */
+  /** If the node has no password, serve only clients on the same host. */
   readonly protectedMode?: boolean;
-  /** Let pages from these origins connect as clients and call a service, such as https://app.example.com or capacitor://localhost. Separate several with commas. */
+  /** Let web pages from these origins, such as https://app.example.com or capacitor://localhost, connect as clients and call a service. Separate several origins with commas. */
   readonly allowedOrigins?: string | readonly string[];
   /** Accept tickets that are signed with this key: a secret of 32 bytes or more, or a public key in PEM or JWK format. If you give several keys, each is accepted. */
   readonly ticketKey?: string | readonly string[] | undefined;
   /** A file with the keys that verify tickets: secrets on one line each, or public keys in PEM or JWK format. It is reloaded when it changes. */
   readonly ticketKeyFile?: string;
-  /** Accept tickets that are signed with a key of the JWK set at this https URL, which an identity provider publishes. It needs a ticket issuer, and a ticket audience or client id. */
+  /** Accept tickets that are signed with a key of the JWK set at this https URL, which an identity provider publishes. You must also set the ticket issuer, and the ticket audience or the ticket client id. */
   readonly ticketJwksUrl?: string;
-  /** Accept only tickets whose claim iss is exactly this text. With a JWKS URL, this applies only to the keys of that URL. */
+  /** Accept only tickets whose iss claim is exactly this text. If a JWKS URL is set, this rule applies only to tickets that are signed with a key from that URL. */
   readonly ticketIssuer?: string;
   /** Accept only tickets for this audience. Set it if several clusters share a ticket key. */
   readonly ticketAudience?: string;
-  /** Also accept the ticket issuer's tokens that have no audience, as with Amazon Cognito. Such a token must have this text as its client_id, and access as its token_use. */
+  /** Also accept the ticket issuer's tokens that have no audience, as with Amazon Cognito. In such a token, the client_id claim must be this text, and the token_use claim must be the word access. */
   readonly ticketClientId?: string;
-  /** The token for membership changes and backups over HTTP: 16 or more characters without spaces. Without a token, these requests are refused. */
+  /** The token for admin requests over HTTP, such as membership changes and backups: 16 or more characters without spaces. A node without a token refuses the requests that need one. */
   readonly adminToken?: string | undefined;
   /** Enables TLS on all ports, including the one for peers. */
   readonly tls?: TlsOptions;
@@ -120,9 +120,9 @@ export interface ServerOptions {
 
 /** The certificate of a process. */
 export interface TlsOptions {
-  /** The certificate and its chain, in PEM. If it is set, all ports use TLS. The file is reloaded when it changes. */
+  /** The file with the certificate and its chain, in PEM. If it is set, all ports use TLS. The file is reloaded when it changes. */
   readonly certFile: string;
-  /** The private key of the certificate, without a passphrase. */
+  /** The file with the private key of the certificate, without a passphrase. */
   readonly keyFile: string;
   /** Also accept clients without TLS. */
   readonly optional?: boolean;
