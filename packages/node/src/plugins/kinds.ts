@@ -62,11 +62,11 @@ export const PLUGIN_KINDS = {
    * cannot remove a built-in strategy: listing one only sets its options.
    */
   strategies: { contract: 'state-sync', check: checkStrategies },
-  /** Finds the other nodes, like the DNS discovery of the `discover` option. Default: none. */
+  /** Finds the other nodes, in place of the DNS discovery of the `discover` option. Default: none. */
   discovery: { contract: 'discovery', check: checkDiscovery },
-  /** Verifies tickets, like the JSON Web Token validator of the `ticketKey` option. Default: none. */
+  /** Verifies tickets, in place of the JSON Web Token validator of the `ticketKey` option. Default: none. */
   ticketValidator: { contract: 'ticket-validator', check: checkTicketValidator },
-  /** Stores backups outside the cluster, like the directory or S3 archive of the `archive` option. Default: none. */
+  /** Stores backups outside the cluster, in place of the directory or S3 archive of the `archive` option. Default: none. */
   archive: { contract: 'checkpoint-archive', check: checkArchive },
 } as const satisfies Record<string, PluginKind<unknown>>;
 

@@ -102,9 +102,9 @@ export interface CheckpointOptions {
    */
   readonly format?: CheckpointFormat;
   /**
-   * Makes the state machine read the newest checkpoint on demand, and hold only its changes in memory. It requires a machine with
-   * `openSnapshot`, and a durable store with `getNow`. You can turn paging on or off at any restart, and a group may mix paged and unpaged
-   * members. By default the whole state is in memory.
+   * Makes the state machine read the newest checkpoint on demand. Apart from a cache, the machine holds only the changes since that
+   * checkpoint in memory. Paging requires a machine with `openSnapshot`, and a durable store with `getNow`. You can turn paging on or off
+   * at any restart, and a group may mix paged and unpaged members. By default the whole state is in memory.
    */
   readonly paging?: PagingOptions;
 }

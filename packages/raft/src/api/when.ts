@@ -46,7 +46,10 @@ export interface When {
   changed(position: Position, options?: CallOptions): Promise<Cursor>;
   /** Resolves with the new `{ index, term }` the next time that a position advances. */
   advanced(position: Position, options?: CallOptions): Promise<Cursor>;
-  /** Resolves with the new end of the log the next time that the log is truncated. */
+  /**
+   * Resolves with the new end of this node's log the next time that entries are removed from its end, for example because they conflict
+   * with a new leader's entries. Compaction does not count.
+   */
   reverted(options?: CallOptions): Promise<Cursor>;
 
   /** Yields the current leader and then each change; null while none is known. */
