@@ -1,6 +1,9 @@
+import type { Entry, Index } from '@smalti/core';
+import { toChunkName } from '@smalti/core/checkpoint';
 import { SimRandom } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import type { Append } from '../../../src/engine/messages.ts';
+import { refusal } from '../support/catch-up.ts';
 import { Cluster } from '../support/cluster.ts';
 import {
   ack,
@@ -8,6 +11,7 @@ import {
   at,
   EngineHarness,
   heartbeat,
+  heartbeatReply,
   messages,
   messagesTo,
 } from '../support/engine-harness.ts';
@@ -174,5 +178,46 @@ describe('the replication stream to followers', () => {
     expect(harness.engine.commit).toBe(1);
     harness.receive('b', append(2, at(2, 1), [], 4));
     expect(harness.engine.commit).toBe(2);
+  });
+});
+
+describe('a read of the log for a follower', () => {
+  /** Returns a leader of term 3 that is reading the uncommitted entries 2 to 4 for b. */
+  function startRead() {
+    const harness = new EngineHarness({ log: [1, 2, 2] });
+    harness.winElection();
+    harness.completeAllWrites();
+    const read = harness.receive('b', refusal(3, 4, at(1, 1))).find((effect) => effect.type === 'read-log');
+    expect(read).toMatchObject({ first: 2, last: 4 });
+    const finishRead = (entries: readonly Entry[] | null) =>
+      messagesTo(harness.step({ type: 'log-read', ticket: read?.ticket ?? 0, entries }), 'b');
+    return { harness, finishRead, entries: harness.entries.slice(1) };
+  }
+
+  it('is sent if the log still has its entries', () => {
+    const { finishRead, entries } = startRead();
+    expect(finishRead(entries)).toMatchObject([{ type: 'append', prev: at(1, 1), entries }]);
+  });
+
+  it.each([
+    ['fails', null],
+    ['returns no entries', []],
+    ['returns an entry whose term differs from the log', append(3, at(1, 1), [1, 1, 2]).entries],
+  ])('is dropped and repeated if it %s', (_, entries) => {
+    const { harness, finishRead } = startRead();
+    expect(finishRead(entries)).toEqual([]);
+    const sent = messagesTo(harness.advanceBy(TIMING.heartbeatMs), 'b').find(
+      (each) => each.type === 'heartbeat',
+    );
+    const effects = harness.receive('b', heartbeatReply(3, sent?.round ?? 0, 1));
+    expect(effects).toMatchObject([{ type: 'read-log', first: 2 }]);
+  });
+
+  it('is dropped if the log was compacted past its first entry meanwhile', () => {
+    const { harness, finishRead, entries } = startRead();
+    harness.receive('c', ack(3, 5));
+    harness.step({ type: 'anchor', anchor: { at: at(4, 2), root: toChunkName('a'.repeat(64)) } });
+    harness.step({ type: 'prune', through: 3 as Index });
+    expect(finishRead(entries)).toEqual([]);
   });
 });
