@@ -12,9 +12,9 @@ import {
   type Term,
   textCodec,
 } from '@smalti/core';
-import { decodeRoot, StateSection } from '@smalti/core/checkpoint';
+import { decodeRoot, encodeOutcome, StateSection, toChunkName } from '@smalti/core/checkpoint';
 import type { SessionTable } from '@smalti/core/client-session';
-import { encodeConfiguration, encodeGenesis, Framer } from '@smalti/core/internal';
+import { encodeConfiguration, encodeGenesis, encodeMachineVersion, Framer } from '@smalti/core/internal';
 import { LogState } from '@smalti/core/storage';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
@@ -404,6 +404,24 @@ describe('a restart', () => {
     world.sim.call<void>((done) => world.log.prunePrefix(400 as Index, done));
     world.store.list = [];
     expect(() => world.restore()).toThrow('give this node its checkpoint store, or an empty directory');
+  });
+
+  it('with a dropped machine version waits for a later checkpoint only if it has the genesis entry', async () => {
+    const world = await World.make();
+    const { script, sim, store } = world;
+    const { configuration } = script.genesisEntry.genesis;
+    const changed = script.add(EntryKind.configuration, encodeConfiguration(configuration));
+    script.addMarker();
+    store.storeCheckpoint((await new ApplierHarness(script, { sim }).run(sim)).captured);
+    script.add(EntryKind.version, encodeMachineVersion(2));
+    const [marker, root] = [script.addMarker().index, toChunkName('a'.repeat(64))];
+    script.add(EntryKind.outcome, encodeOutcome({ verdict: 'agreed', marker, root }));
+    world.write(script.entries);
+    sim.call<void>((done) => world.log.prunePrefix(changed.index, done));
+    Object.assign(world.machine, { version: 2, oldestVersion: 2 });
+    expect(() => world.restore()).toThrow(expect.objectContaining({ code: 'STORAGE_VERSION' }));
+    world.genesisFrames = [script.genesisEntry.entry.frame];
+    expect(world.restore()).toMatchObject({ type: 'needs-state', anchor: { at: { index: marker }, root } });
   });
 
   it('fails if its checkpoint is intact but cannot be loaded', async () => {
