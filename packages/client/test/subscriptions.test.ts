@@ -9,7 +9,7 @@ import {
   type Follow,
   type OutgoingFrame,
 } from '../src/protocol/frames.ts';
-import { END_OF_ENTRY } from '../src/protocol/limits.ts';
+import { END_OF_ENTRY, FEED_WINDOW_BYTES } from '../src/protocol/limits.ts';
 import { RemoteFeed } from '../src/subscriptions.ts';
 import { advance, ScriptedNodes } from './scripted-nodes.ts';
 
@@ -90,6 +90,21 @@ it('a feed drops the part of a content that it has received from a lost node', a
   nodes.respond = sends('kept', false);
   await advance(100);
   expect([...(await mirror).getSnapshot().keys()]).toEqual(['kept']);
+});
+
+it('a feed with an unread content grants the next node no credit, and one window once it is read', async () => {
+  const nodes = new ScriptedNodes();
+  nodes.respond = ({ follow }) => (follow?.credit ? { content: {} } : undefined);
+  await nodes.open();
+  const subject = { key: 'k', type: 'string', content: { op: 'get', key: 'k' }, merges: false } as const;
+  const feed = new RemoteFeed(nodes.connection.subscriptions, { ...subject, from: { index: 0 } });
+  await advance(10);
+  nodes.disconnect();
+  await advance(100);
+  expect(nodes.requests.flatMap(({ follow }) => follow?.credit ?? [])).toEqual([FEED_WINDOW_BYTES, 0]);
+  feed.content();
+  await advance(1);
+  expect(nodes.requests.at(-1)?.credit).toBe(FEED_WINDOW_BYTES);
 });
 
 it('mirrors of one collection share a feed until the last is closed, however often the first is', async () => {
