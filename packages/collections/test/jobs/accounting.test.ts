@@ -253,6 +253,15 @@ describe('an error that a handler throws', () => {
     expect(JSON.stringify(dead).length).toBeLessThan(12_000);
     expect(dead?.error?.stack).toContain('accounting.test.ts');
   });
+
+  it('keeps 1,000 characters of its message and 2,000 of its stack, and a quarter of each for a cause', async () => {
+    const texts = (message: number, stack: number) => ({
+      message: 'm'.repeat(message),
+      stack: 's'.repeat(stack),
+    });
+    const dead = await deadAfter({ ...texts(5_000, 5_000), cause: texts(5_000, 5_000) });
+    expect(dead?.error).toMatchObject({ ...texts(1_000, 2_000), cause: texts(250, 500) });
+  });
 });
 
 it.each([

@@ -110,13 +110,13 @@ describe('a map', () => {
         validate: (value: unknown) =>
           typeof value === 'number'
             ? { value, issues: null as never }
-            : { issues: [{ message: 'a number', path: ['age'] }] },
+            : { issues: [{ message: 'a number', path: ['age', { key: 'years' }] }] },
       },
     } as const;
     const map = collections.map<number>('ages', { schema });
     await expect(map.set('ada', 'old' as never)).rejects.toMatchObject({
       code: 'BAD_OPTION',
-      message: expect.stringContaining('map ages does not match its schema: age: a number'),
+      message: expect.stringContaining('map ages does not match its schema: age.years: a number'),
     });
     await expect(collections.map('m').set('a', undefined)).rejects.toMatchObject({ code: 'ENCODING' });
     machine.apply({ op: 'mset', items: [['ages', '1']] }, { time: 1 });
