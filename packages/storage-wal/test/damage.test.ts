@@ -321,6 +321,14 @@ describe('a damaged directory', () => {
     expect('error' in opened && opened.error.message).toContain('record different votes in one term');
   });
 
+  it('refuses to read a frame whose length differs from the recorded one, although its sectors are intact', () => {
+    const world = new World();
+    const [first, second] = entries(1, 2) as [Entry, Entry];
+    const log = world.openLog(world.open());
+    world.write(log, { entries: [{ ...first, frame: Uint8Array.of(...first.frame, ...second.frame) }] });
+    expect(() => world.read(log)).toThrow(expect.objectContaining({ code: 'STORAGE_CORRUPT' }));
+  });
+
   it('reports damage that a later read finds, and stops (H23)', () => {
     const { world } = createDirectory();
     const store = world.reopen('kill');
