@@ -45,6 +45,7 @@ import { type ChunksOwner, findChunksOwner, openChunks } from '@smalti/storage-c
 import { openWal } from '@smalti/storage-wal';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { runDoctor } from '../../src/doctor/run-doctor.ts';
+import { showReport } from '../../src/doctor/show-report.ts';
 import { writeMarker } from '../../src/local-cluster/marker.ts';
 import {
   convertToKeptBeside,
@@ -167,6 +168,13 @@ describe('smalti doctor', () => {
     expect(out).toMatch(/formats +log 1, checkpoints 1, state machine 7: for releases after 0\.5\.0\n/);
     expect(out.endsWith(`${data}: whole\n`)).toBe(true);
     expect(snapshotFiles(dir)).toEqual(before);
+  });
+
+  it('lists the learners after the voters, if there are any', async () => {
+    const { report } = await doctor();
+    expect(showReport(report)).toMatch(/members +n1, n2, n3\n/);
+    report.nodes[0].groups[0].members[1].votes = false;
+    expect(showReport(report)).toMatch(/members +n1, n3; learners: n2\n/);
   });
 
   it('inspects a directory that is in use, and names the process that holds it', async () => {
