@@ -295,3 +295,8 @@ describe('a subscriber', () => {
     expect(expired.sort()).toEqual(keys);
   });
 });
+
+it('CONFIG SET changes a setting of this node together with the flags of notifications', async () => {
+  await exchange(connect(), "CONFIG SET notify-keyspace-events '' slowlog-max-len 7");
+  expect(await connect().sendAndQuit(['CONFIG GET slowlog-max-len'])).toBe(request('slowlog-max-len', '7'));
+});
