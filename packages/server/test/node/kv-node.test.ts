@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -362,6 +362,14 @@ describe('a node that cannot start', () => {
     await expect(start({ data: join(dir, name) })).rejects.toMatchObject({
       code: 'STORAGE_ACCESS',
       message: expect.stringMatching(rule),
+    });
+  });
+
+  it('names the setting if a dangling link keeps it from creating the directory', async () => {
+    symlinkSync(join(dir, 'unmounted'), join(dir, 'data'), 'junction');
+    await expect(start()).rejects.toMatchObject({
+      code: 'STORAGE_ACCESS',
+      message: expect.stringMatching(/^--data .*: cannot be created/),
     });
   });
 
