@@ -197,9 +197,11 @@ export function handleLogRead(core: Core, ticket: number, entries: readonly Entr
     if (progress.pendingReadTicket !== ticket) continue;
     progress.pendingReadTicket = null;
     const first = entries?.[0];
-    const stillThere = entries?.every((entry) => core.log.termAt(entry.index) === entry.term) ?? false;
+    // The log knows the term of its base, although that entry is compacted.
+    const isInLog = ({ index, term }: Entry) =>
+      index > core.log.base.index && core.log.termAt(index) === term;
     // A failed read is retried after the next heartbeat reply.
-    if (entries === null || first === undefined || !stillThere) return;
+    if (entries === null || first === undefined || !entries.every(isInLog)) return;
     // The follower may have acknowledged some of these entries in the meantime.
     if (first.index === progress.next)
       sendAppend(core, key, progress, createAppend(core, first.index, entries));

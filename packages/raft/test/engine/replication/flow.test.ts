@@ -213,11 +213,11 @@ describe('a read of the log for a follower', () => {
     expect(effects).toMatchObject([{ type: 'read-log', first: 2 }]);
   });
 
-  it('is dropped if the log was compacted past its first entry meanwhile', () => {
+  it.each([2, 3])('is dropped if the log was compacted through entry %i meanwhile', (through) => {
     const { harness, finishRead, entries } = startRead();
     harness.receive('c', ack(3, 5));
     harness.step({ type: 'anchor', anchor: { at: at(4, 2), root: toChunkName('a'.repeat(64)) } });
-    harness.step({ type: 'prune', through: 3 as Index });
+    harness.step({ type: 'prune', through: through as Index });
     expect(finishRead(entries)).toEqual([]);
   });
 });
