@@ -125,8 +125,10 @@ class SlowRun {
   /** Leadership may move to a faster node, but not among equally slow ones, whether they are idle, busy or hang together. */
   async #checkSteadyLeader(): Promise<void> {
     const { term } = (await this.#leader()).status;
-    await this.#sleep(STEADY_MS);
     await this.#writeFor(STEADY_MS);
+    // The hang begins in an idle group, so that it blocks the same write on every disk. If the followers had already stored that write,
+    // only the leader would wait for its disk, and it would be right to step down.
+    await this.#sleep(STEADY_MS);
     for (const { volumes } of this.#nodes) volumes.log.disk.hangSyncs();
     await this.#writeFor(SHARED_HANG_MS);
     for (const { volumes } of this.#nodes) volumes.log.disk.releaseSyncs();
