@@ -177,6 +177,23 @@ describe('the choice of the layout', () => {
     await copy.save();
     expect([await layoutOf(copy.elect()), copy.keys(/^v2/)]).toEqual([1, []]);
   });
+
+  it('is 1 on a copy whose log is compacted while it is compared with the archive', async () => {
+    const original = new Leader();
+    await original.backUp();
+    const copy = original.elect('rehearsal');
+    copy.write(3);
+    original.now += HOUR;
+    original.write(1);
+    await original.uploadLog();
+    const read = copy.read.bind(copy);
+    vi.spyOn(copy, 'read').mockImplementation((first, ...rest) => {
+      if (first === original.commit) copy.base = first;
+      return read(first, ...rest);
+    });
+    expect([await layoutOf(copy), copy.base]).toEqual([1, original.commit]);
+    expect(copy.writer.status.waitsFor).toMatch('a copy of this cluster');
+  });
 });
 
 describe('the handover', () => {

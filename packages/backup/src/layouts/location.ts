@@ -1,5 +1,5 @@
 /* One key of layout 2 makes the releases up to 0.6.0 refuse a whole location. So a cluster does not switch while others may need them. */
-import { type ArchiveObject, type ClusterId, SmaltiError } from '@smalti/core';
+import { type ArchiveObject, type ClusterId, type Entry, SmaltiError } from '@smalti/core';
 import { clusterFolder, PLACEHOLDER_BODY } from '../ancestry/epoch-objects.ts';
 import type { ArchiveClient } from '../archive/archive-client.ts';
 import { endOfParts, lastGroupTimeOf } from '../download/history-part.ts';
@@ -111,7 +111,14 @@ async function hasActiveCopy(
     .filter((each) => endOfParts([each]).time >= since);
   if (recent === undefined || second !== undefined) return second !== undefined;
   const [{ index }, time] = [endOfParts([recent]), lastGroupTimeOf(recent)];
-  const [entry] = await log.read(Math.max(index, log.base + 1), 1);
+  const entry = await readFirstFrom(log, index);
   if (entry === undefined) return index > log.commit;
   return entry.index === index ? entry.stamp !== time : entry.stamp < time;
+}
+
+/** Returns the first committed entry from `index` on that the log still has, even if a compaction overtakes the read. */
+async function readFirstFrom(log: LogSource['log'], index: number): Promise<Entry | undefined> {
+  const first = Math.max(index, log.base + 1);
+  const [entry] = await log.read(first, 1);
+  return entry === undefined && first <= log.base ? readFirstFrom(log, index) : entry;
 }
