@@ -92,7 +92,7 @@ it('a feed drops the part of a content that it has received from a lost node', a
   expect([...(await mirror).getSnapshot().keys()]).toEqual(['kept']);
 });
 
-it('a feed with an unread content grants the next node no credit, and one window once it is read', async () => {
+it('a feed with unread content grants the next node no credit, and one window once it is read', async () => {
   const nodes = new ScriptedNodes();
   nodes.respond = ({ follow }) => (follow?.credit ? { content: {} } : undefined);
   await nodes.open();

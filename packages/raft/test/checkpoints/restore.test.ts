@@ -406,7 +406,7 @@ describe('a restart', () => {
     expect(() => world.restore()).toThrow('give this node its checkpoint store, or an empty directory');
   });
 
-  it('with a dropped machine version waits for a later checkpoint only if it has the genesis entry', async () => {
+  it('with a dropped machine version waits for a later checkpoint only if the node has the genesis entry', async () => {
     const world = await World.make();
     const { script, sim, store } = world;
     const { configuration } = script.genesisEntry.genesis;

@@ -297,6 +297,11 @@ describe('a subscriber', () => {
 });
 
 it('CONFIG SET changes a setting of this node together with the flags of notifications', async () => {
-  await exchange(connect(), "CONFIG SET notify-keyspace-events '' slowlog-max-len 7");
-  expect(await connect().sendAndQuit(['CONFIG GET slowlog-max-len'])).toBe(request('slowlog-max-len', '7'));
+  await exchange(connect(), 'CONFIG SET notify-keyspace-events gK slowlog-max-len 7');
+  const settings = await connect().sendAndQuit([
+    'CONFIG GET notify-keyspace-events',
+    'CONFIG GET slowlog-max-len',
+  ]);
+  await exchange(connect(), "CONFIG SET notify-keyspace-events '' slowlog-max-len 128");
+  expect(settings).toBe(request('notify-keyspace-events', 'gK') + request('slowlog-max-len', '7'));
 });

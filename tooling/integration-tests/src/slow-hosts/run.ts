@@ -97,6 +97,8 @@ class SlowRun {
       await Promise.all(this.#nodes.map((node) => node.boot()));
       await this.#writeUntilServed('the start', MAX_START_MS);
       await this.#checkSteadyLeader();
+      // This second hang begins with writes in flight, so it may move the leadership.
+      await this.#hangAllDisks();
       const leader = await this.#leader();
       for (const node of this.#nodes.filter((each) => each !== leader).slice(0, deadFollowers))
         this.#lose(node, 'is killed');
@@ -129,12 +131,16 @@ class SlowRun {
     // The hang begins in an idle group, so that it blocks the same write on every disk. If the followers had already stored that write,
     // only the leader would wait for its disk, and it would be right to step down.
     await this.#sleep(STEADY_MS);
+    await this.#hangAllDisks();
+    if (this.#plan.spread !== 'by node' && this.#nodes.some(({ status }) => status.term > term))
+      this.#fail('an election was held although no node could do better');
+  }
+
+  async #hangAllDisks(): Promise<void> {
     for (const { volumes } of this.#nodes) volumes.log.disk.hangSyncs();
     await this.#writeFor(SHARED_HANG_MS);
     for (const { volumes } of this.#nodes) volumes.log.disk.releaseSyncs();
     await this.#writeUntilServed('all disks have hung', MAX_FAILOVER_MS);
-    if (this.#plan.spread !== 'by node' && this.#nodes.some(({ status }) => status.term > term))
-      this.#fail('an election was held although no node could do better');
   }
 
   /** Returns the function that brings the node back. */

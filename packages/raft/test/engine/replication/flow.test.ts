@@ -194,6 +194,13 @@ describe('a read of the log for a follower', () => {
     return { harness, finishRead, entries: harness.entries.slice(1) };
   }
 
+  function answerNextHeartbeat(harness: EngineHarness) {
+    const sent = messagesTo(harness.advanceBy(TIMING.heartbeatMs), 'b').find(
+      (each) => each.type === 'heartbeat',
+    );
+    return harness.receive('b', heartbeatReply(3, sent?.round ?? 0, 1));
+  }
+
   it('is sent if the log still has its entries', () => {
     const { finishRead, entries } = startRead();
     expect(finishRead(entries)).toMatchObject([{ type: 'append', prev: at(1, 1), entries }]);
@@ -206,11 +213,7 @@ describe('a read of the log for a follower', () => {
   ])('is dropped and repeated if it %s', (_, entries) => {
     const { harness, finishRead } = startRead();
     expect(finishRead(entries)).toEqual([]);
-    const sent = messagesTo(harness.advanceBy(TIMING.heartbeatMs), 'b').find(
-      (each) => each.type === 'heartbeat',
-    );
-    const effects = harness.receive('b', heartbeatReply(3, sent?.round ?? 0, 1));
-    expect(effects).toMatchObject([{ type: 'read-log', first: 2 }]);
+    expect(answerNextHeartbeat(harness)).toMatchObject([{ type: 'read-log', first: 2 }]);
   });
 
   it.each([2, 3])('is dropped if the log was compacted through entry %i meanwhile', (through) => {
@@ -219,5 +222,6 @@ describe('a read of the log for a follower', () => {
     harness.step({ type: 'anchor', anchor: { at: at(4, 2), root: toChunkName('a'.repeat(64)) } });
     harness.step({ type: 'prune', through: through as Index });
     expect(finishRead(entries)).toEqual([]);
+    expect(messagesTo(answerNextHeartbeat(harness), 'b')).toMatchObject([{ type: 'catch-up' }]);
   });
 });
