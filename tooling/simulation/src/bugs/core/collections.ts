@@ -6,7 +6,7 @@ export const COLLECTION_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^checkpoints at one index are equal:/, {
     'captured-trees-written': {
       what: 'The tree of a collection is modified in place while a checkpoint of it is being written',
-      seed: 34,
+      seed: 48,
       file: 'packages/keyspace/src/storage/entries/open-collection.ts',
       find: '    if (this.#entries instanceof Tree) this.#entries = this.#entries.of(this.#generation);\n',
       replace: '',
@@ -37,7 +37,7 @@ export const COLLECTION_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^collections match the log:/, {
     'expiry-left-out': {
       what: 'A checkpoint omits the expiry of a field',
-      seed: 8,
+      seed: 13,
       file: 'packages/keyspace/src/storage/items/value.ts',
       find: '  const at = expiryOf(item);\n',
       replace: '  const at = expiryOf(textOf(item));\n',
@@ -76,7 +76,7 @@ export const COLLECTION_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^every replica applies the same commands:/, {
     'zeros-made-one': {
       what: 'A score of -0 becomes 0 when it is loaded from a checkpoint',
-      seed: 9,
+      seed: 19,
       file: 'packages/keyspace/src/storage/data-types.ts',
       find: '    return text;\n',
       replace:

@@ -16,7 +16,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^one membership change at a time:/, {
     'change-before-own-commit': {
       what: 'Raft §6: A leader changes the members before it has committed anything of its own term',
-      seed: 4,
+      seed: 10,
       file: 'packages/raft/src/engine/membership/reconfiguration.ts',
       find: '  if (core.commit < core.termStart) {',
       replace: '  if (core.termStart < 0) {',

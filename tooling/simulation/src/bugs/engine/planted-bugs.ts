@@ -54,7 +54,7 @@ export const BUGS: readonly Bug[] = [
     },
     'completion-vouches-for-truncated': {
       what: 'H38, H45: A completion vouches for entries that were truncated in the meantime',
-      seed: 79,
+      seed: 89,
       file: PERSISTENCE_FILE,
       find: 'Math.min(write.last, write.provesDurableThrough)',
       replace: 'write.last',
@@ -71,7 +71,7 @@ export const BUGS: readonly Bug[] = [
   ...bugsFor(runHistories, /misses what was committed/, {
     'read-without-a-round': {
       what: 'H9: A strong read is answered without a round of heartbeats',
-      seed: 42,
+      seed: 57,
       file: `${ENGINE_DIR}/reads/reads.ts`,
       find: 'core.reads.waiting.push({ from: core.options.self, id });',
       replace: "core.effects.push({ type: 'read-ready', id, index: core.commit, stamp: 0 });",
@@ -80,7 +80,7 @@ export const BUGS: readonly Bug[] = [
   ...bugsFor(runHistories, /holds another entry|was committed of term|received|committed/, {
     'vote-for-a-shorter-log': {
       what: 'A node votes for a candidate whose log lacks one of its entries',
-      seed: 39,
+      seed: 65,
       file: ELECTION_FILE,
       find: 'last.index >= ours.index',
       replace: 'last.index + 1 >= ours.index',
@@ -88,7 +88,7 @@ export const BUGS: readonly Bug[] = [
     },
     'probe-truncates': {
       what: 'H1: An append that matches the log truncates the entries after it',
-      seed: 12,
+      seed: 21,
       file: FOLLOWER_FILE,
       find: '  else rejectAppend(core, from, message.prev.index, join);\n',
       replace:
@@ -97,7 +97,7 @@ export const BUGS: readonly Bug[] = [
     },
     'match-outlives-its-leader': {
       what: 'H1: A match with one leader is assumed for the next',
-      seed: 23,
+      seed: 36,
       file: ELECTION_FILE,
       find: 'Math.max(core.commit, core.log.base.index, fetched)',
       replace: 'Math.max(core.verified, core.commit, core.log.base.index, fetched)',
@@ -113,7 +113,7 @@ export const BUGS: readonly Bug[] = [
     },
     'session-trusts-its-log': {
       what: 'H1: A session treats its whole log as committed',
-      seed: 4,
+      seed: 16,
       file: `${ENGINE_DIR}/sync-session/session.ts`,
       find: '  const session = core.session as SyncSessionState;\n  const { entries } = message;\n',
       replace:
@@ -131,7 +131,7 @@ export const BUGS: readonly Bug[] = [
     },
     'session-done-before-disk': {
       what: 'A session finishes before its fetched entries are on disk',
-      seed: 2,
+      seed: 3,
       file: SESSION_REQUESTS_FILE,
       find: 'session.end.index}`;\n  if (disk.durable < at.index)',
       replace: 'session.end.index}`;\n  if (false)',
@@ -139,7 +139,7 @@ export const BUGS: readonly Bug[] = [
     },
     'any-leader-raises-the-ceiling': {
       what: "A leader of another term raises a session's ceiling",
-      seed: 6,
+      seed: 41,
       file: SESSION_STATE_FILE,
       find: 'session.term !== term || !session.table.isOpen',
       replace: '!session.table.isOpen',
@@ -149,7 +149,7 @@ export const BUGS: readonly Bug[] = [
   ...bugsFor(runRoughHistories, /is open, and it leads/, {
     'leader-keeps-its-session': {
       what: 'A session stays open in a node that leads',
-      seed: 82,
+      seed: 91,
       file: ELECTION_FILE,
       find: "  endSession(core, 'elected');\n",
       replace: '',
@@ -173,7 +173,7 @@ export const BUGS: readonly Bug[] = [
   ...bugsFor(runRoughHistories, /for all as of/, {
     'fresh-from-a-later-reply': {
       what: 'A follower counts freshness from its last reply to a round, not from its first',
-      seed: 35,
+      seed: 41,
       file: FRESHNESS_FILE,
       find: 'appendBounded(answered, { round: message.round, at: core.now });\n',
       replace:
@@ -181,7 +181,7 @@ export const BUGS: readonly Bug[] = [
     },
     'campaign-forgets-replies': {
       what: 'A follower forgets its replies when it loses contact with its leader',
-      seed: 82,
+      seed: 88,
       file: ELECTION_FILE,
       find: 'export function campaign(core: Core): void {\n',
       replace: 'export function campaign(core: Core): void {\n  core.freshness.answered = [];\n',

@@ -16,6 +16,7 @@ export const CLIENT_BUGS: readonly Bug[] = [
     {
       'resent-in-a-new-session': {
         what: 'The writes of an evicted session are sent again in a new one',
+        seed: 2,
         file: CALLS_FILE,
         find: "      this.#failWithNodeError(call, new SmaltiError('SESSION_UNKNOWN', message, { outcome: 'unknown' }));\n",
         replace: '      call.lane.waiting.add(call);\n',
@@ -44,7 +45,7 @@ export const CLIENT_BUGS: readonly Bug[] = [
       },
       'resent-read-sees-later-write': {
         what: 'A resent read is delivered although a later write has overtaken it',
-        seed: 3,
+        seed: 4,
         file: CALLS_FILE,
         find: 'const { id, spec, rivals } = call;',
         replace: 'const { id, spec } = call; const rivals = [];',
@@ -52,7 +53,7 @@ export const CLIENT_BUGS: readonly Bug[] = [
       },
       'accepts-a-node-that-is-behind': {
         what: 'A client reads from a node that has applied less than the client has seen',
-        seed: 2,
+        seed: 3,
         file: LINK_FILE,
         find: 'seen: this.seen',
         replace: 'seen: 0',

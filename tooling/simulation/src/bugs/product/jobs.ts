@@ -16,7 +16,7 @@ export const JOB_BUGS: readonly Bug[] = [
       },
       'no-isolation': {
         what: 'A suspect job runs with its neighbours',
-        seed: 2,
+        seed: 3,
         marks: { 'job-is-trusted': 'true' },
         symptom: /(healthy|flaky) job \d+ is in the dead-letter queue/,
       },
@@ -136,6 +136,7 @@ export const JOB_BUGS: readonly Bug[] = [
     },
     'queue-has-no-limit': {
       what: 'A take ignores queueConcurrency',
+      seed: 8,
       marks: { 'queue-slots': 'count' },
       symptom: /^queue-concurrency-holds:/,
     },
@@ -223,13 +224,13 @@ export const JOB_BUGS: readonly Bug[] = [
   ...bugsFor(forced(['schedules'], []), /^paused-schedules-put-no-jobs:/, {
     'fires-while-paused': {
       what: 'A paused schedule puts jobs',
-      seed: 2,
+      seed: 4,
       marks: { 'schedule-is-paused': 'false' },
       symptom: /while it was paused/,
     },
     'fires-after-pause': {
       what: 'Resuming puts the jobs of the pause',
-      seed: 2,
+      seed: 5,
       marks: { 'resumed-at': '0' },
       symptom: /has made up for/,
     },

@@ -34,7 +34,7 @@ export const LOCK_BUGS: readonly Bug[] = [
       },
       'close-stops-renewals': {
         what: 'Locks are not renewed during close()',
-        seed: 2,
+        seed: 3,
         file: HELD_FILE,
         find: '    this.#checkLease();\n    if (signal.aborted) return;',
         replace: '    this.#checkLease();\n    if (signal.aborted || this.#shutdown.closing.aborted) return;',

@@ -181,7 +181,7 @@ export const SERVICE_BUGS: readonly Bug[] = [
     {
       'live-query-goes-back': {
         what: "A client's live query resumes with an outdated result on a node that lags behind",
-        seed: 30,
+        seed: 63,
         marks: { 'live-barrier': "'weak'" },
         also: [
           { file: LINK_FILE, find: 'seen: this.seen', replace: 'seen: 0' },
