@@ -112,7 +112,7 @@ const PROPERTIES: Readonly<Record<string, (step: Step) => void>> = {
     const small = UNDECLARED_BYTES * (1 + countChangedItems(liveBefore, liveAfter));
     const stored = storedBytes(liveAfter) - storedBytes(liveBefore);
     // A destination that is replaced also frees the overhead of its members, which only the estimate includes.
-    const replaces = stepsOf(command).some(({ op }) => op.endsWith('store'));
+    const replaces = stepsOf(command).some(({ op }) => op.endsWith('store') || op.startsWith('copy'));
     const added = replaces ? Math.min(stored, liveAfter.memory - liveBefore.memory) : stored;
     assert.ok(added <= declared + small, `${added} bytes were added, but only ${declared} are declared`);
     // The estimate also covers indexes. It jumps when a collection outgrows its packed form, as that of a queue can when a job moves.
