@@ -59,7 +59,10 @@ describe('the dashboard of a node with TLS and a password', needs('chromium'), (
     await page.getByRole('button', { name: /^greeting/ }).click();
     await dashboard.press('Change greeting');
     await dashboard.submitDialog('Save', { Value: 'good day' });
-    await until('it is changed', async () => (await textOf(page.locator('pre'))) === 'good day');
+    await until(
+      'it is changed',
+      async () => (await textOf(page.locator('pre[aria-label=Value]'))) === 'good day',
+    );
     await page.close();
   }
 

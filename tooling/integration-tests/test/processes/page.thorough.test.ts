@@ -152,7 +152,7 @@ async function everythingElse(
     .first()
     .click();
   await page.getByRole('button', { name: 'JSON' }).waitFor();
-  expect(await textOf(page.locator('pre'))).toContain('"user": "user:');
+  expect(await textOf(page.locator('pre[aria-label=Value]'))).toContain('"user": "user:');
   expect(await axeViolations(page)).toEqual([]);
   await saveScreenshot(page, 'data');
 
