@@ -29,7 +29,13 @@ import {
 } from '../../src/library-process.ts';
 import { awaitCallback } from '../../src/log-content.ts';
 import type { MemberFacts } from '../../src/record-members.ts';
-import { DATA_AGE_MS, readFacts, startRecordedGroup, WAIT_TIMEOUT_MS } from '../../src/recorded-group.ts';
+import {
+  DATA_AGE_MS,
+  readFacts,
+  startRecordedGroup,
+  TOKEN,
+  WAIT_TIMEOUT_MS,
+} from '../../src/recorded-group.ts';
 import {
   hasClient,
   hasLibrary,
@@ -46,6 +52,7 @@ import {
   unpack,
 } from '../../src/released.ts';
 import { clockShiftOption } from '../../src/shifted-clock.ts';
+import { observeResponse } from '../../src/surface/http.ts';
 import { findRemoved } from '../../src/surface/observation.ts';
 import { observeService, observeSurface } from '../../src/surface/observe.ts';
 import { deliberateChanges } from '../deliberate-changes.ts';
@@ -250,6 +257,8 @@ describe.each(SAMPLED_RELEASES)('a group in the data directories of $version', (
       const { archive } = (await n1.status()) as { archive?: { ageMs: number | null } | null };
       return archive?.ageMs !== null;
     });
+    // The status has `checkpoints.requested` only after a request, and a restarted group may have no backup due that makes one.
+    await observeResponse(n1.http, 'POST', '/admin/checkpoint', TOKEN);
     // Each difference found here breaks programs. CONTRIBUTING.md explains what to do.
     const deliberate = deliberateChanges('surface');
     const found = findRemoved(then, await observeSurface(release, cluster, THOROUGH));
