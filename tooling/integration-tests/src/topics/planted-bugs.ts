@@ -122,7 +122,7 @@ export const BUGS: readonly Bug[] = [
     'refused-while-catching-up': {
       what: 'A restarted node refuses subscribers, because it has not replayed the newest machine version',
       marks: { 'broker-read-barrier': 'undefined' },
-      symptom: /pub\/sub .* version 4 of the state machine/,
+      symptom: /version 4 of the state machine/,
     },
     'notified-after-a-repair': {
       what: 'A repaired node notifies of entries again',
