@@ -1,4 +1,4 @@
-import { SmaltiError } from '@smalti/core';
+import { SmaltiError, toIndex } from '@smalti/core';
 import { MemoryArchive } from '@smalti/storage-memory';
 import { describe, expect, it, vi } from 'vitest';
 import { type ArchivedHistory, chunkArchive } from '../src/index.ts';
@@ -35,6 +35,15 @@ function deny({ archive }: Leader, pattern: RegExp, ...methods: ('list' | 'get' 
   return (): void => {
     for (const spy of spies) spy.mockRestore();
   };
+}
+
+/** Lets a compaction through `index` overtake the read of that entry. */
+function compactDuringRead(leader: Leader, index: number): void {
+  const read = leader.read.bind(leader);
+  vi.spyOn(leader, 'read').mockImplementation((first) => {
+    if (first === index) leader.base = toIndex(index);
+    return read(first);
+  });
 }
 
 describe('the choice of the layout', () => {
@@ -186,13 +195,15 @@ describe('the choice of the layout', () => {
     original.now += HOUR;
     original.write(1);
     await original.uploadLog();
-    const read = copy.read.bind(copy);
-    vi.spyOn(copy, 'read').mockImplementation((first, ...rest) => {
-      if (first === original.commit) copy.base = first;
-      return read(first, ...rest);
-    });
+    compactDuringRead(copy, original.commit);
     expect([await layoutOf(copy), copy.base]).toEqual([1, original.commit]);
     expect(copy.writer.status.waitsFor).toMatch('a copy of this cluster');
+  });
+
+  it('is 2 on an original whose log is compacted while it is compared with the archive', async () => {
+    const leader = await upgrade();
+    compactDuringRead(leader, 6);
+    expect([await layoutOf(leader), leader.base]).toEqual([2, 6]);
   });
 });
 
