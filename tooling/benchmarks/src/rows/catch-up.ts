@@ -70,9 +70,11 @@ function contenders(builds: readonly Build[], line: string, start: Start, scenar
       try {
         const whole = await scenario(members, size);
         const { transferMs = null } = members;
-        const transfer =
-          transferMs === null ? [] : [[TRANSFER_LABEL, { ...whole, value: transferMs, more: {} }] as const];
-        return new Map([[line, whole], ...transfer]);
+        const lines = new Map([[line, whole]]);
+        // CPU time is known only for the whole catch-up.
+        if (transferMs !== null)
+          lines.set(TRANSFER_LABEL, { ...whole, value: transferMs, cpuUs: null, more: {} });
+        return lines;
       } finally {
         await members.close();
       }

@@ -210,7 +210,11 @@ export function pipelineRow(builds: readonly Build[]): Row {
     contenders: [
       ...smaltiContenders(builds, loads),
       { ...REDIS, measure: measureOn(loads, startRedis) },
-      { ...bareServerContender(without), name: 'bare server without a pipeline' },
+      {
+        ...bareServerContender(without),
+        name: 'bare server without a pipeline',
+        about: 'one Node.js process that only replies, with one request in flight on each connection',
+      },
     ],
   };
 }
