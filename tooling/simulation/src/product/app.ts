@@ -102,6 +102,14 @@ export class App {
     });
   }
 
+  /**
+   * Never resolves. A loop over buffered items needs no timer, so it outlives its killed process. It must await this before it changes
+   * state that another process takes over.
+   */
+  halt(): Promise<never> {
+    return new Promise(() => {});
+  }
+
   /** Repeats `step`, after pauses of up to `maxPauseMs`, until the process closes or the run reaches its checks. */
   async loop(maxPauseMs: number | (() => number), step: () => Promise<unknown>): Promise<void> {
     this.loops += 1;

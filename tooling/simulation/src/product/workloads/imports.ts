@@ -31,6 +31,7 @@ export const workload: Workload = {
     };
     const read = async (app: App, signal: AbortSignal): Promise<void> => {
       for await (const change of rowsOf(app).watch({ from: position, signal })) {
+        if (!app.isAlive) await app.halt();
         position = change.position;
         if (change.type !== 'set') next = null;
         else {

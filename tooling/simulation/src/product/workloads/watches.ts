@@ -185,6 +185,7 @@ class WatchWorkload implements RunningWorkload {
     let [isFirst, hasMoved] = [true, false];
     const read = async (): Promise<void> => {
       for await (const event of events) {
+        if (!app.isAlive) await app.halt();
         if (hasMoved) return;
         if (isFirst && reader.resumesBy === 'at' && event.at === reader.last?.at) {
           // When a reader resumes at a write, it receives all changes of that write again.
