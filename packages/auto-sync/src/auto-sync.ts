@@ -63,7 +63,7 @@ export function autoSync(
   return {
     descriptor: {
       name: '@smalti/auto-sync',
-      version: '0.7.0-dev',
+      version: '0.8.0-dev',
       contract: 'state-sync',
       contractVersion: 1,
     },

@@ -41,9 +41,8 @@ export function createPlugin({ kind, place, cwd = process.cwd() }: NewPlugin): s
 function buildManifest(kind: PluginKind, name: string): object {
   const { title, needs, testsNeed, oldestCore = '0.1.0' } = KINDS[kind];
   const own = JSON.parse(readFileSync(fileURLToPath(new URL('../package.json', import.meta.url)), 'utf8'));
-  // Every later release that supports version 1 of the plugin contracts has a `@smalti/core` version in this range. Until
-  // release 0.7.0, the additions of core 0.1.6 carry the version 0.1.5.
-  const core = own.version === '0.7.0-dev' && oldestCore === '0.1.6' ? '^0.1.5' : `^${oldestCore}`;
+  // Every later release that supports version 1 of the plugin contracts has a `@smalti/core` version in this range.
+  const core = `^${oldestCore}`;
   const ranges = (names: readonly string[]): object =>
     Object.fromEntries(names.map((each) => [each, `^${own.version}`]));
   return {

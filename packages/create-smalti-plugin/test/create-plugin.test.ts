@@ -37,8 +37,7 @@ it.each(oneIn(4, kinds))('creates a %s that passes its suite', async (kind) => {
 it('requires the core that sync-kit needs for a state-sync', () => {
   const folder = createPlugin({ kind: 'state-sync', place: 'with-sync-kit', cwd: scratch });
   const { peerDependencies } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
-  // Until release 0.7.0, the additions of core 0.1.6 carry the version 0.1.5.
-  expect(peerDependencies['@smalti/core']).toMatch(/^\^0\.1\.[56]$/);
+  expect(peerDependencies['@smalti/core']).toBe('^0.1.6');
 });
 
 it.runIf(THOROUGH)(

@@ -36,7 +36,7 @@ function createStrategy(
   return {
     descriptor: {
       name: '@smalti/snapshot-sync',
-      version: '0.7.0-dev',
+      version: '0.8.0-dev',
       contract: 'state-sync',
       contractVersion: 1,
     },
