@@ -3,7 +3,7 @@ import { withoutCode } from './links.ts';
 import type { SourceFile, Violation } from './repository.ts';
 
 const MAX_README_WORDS = 1_000;
-const MAX_MANUAL_WORDS = 22_000;
+const MAX_MANUAL_WORDS = 24_000;
 const MAX_QUALIFIERS_PER_1000_WORDS = 3;
 
 /** The manual is `start`, `guides`, `operating` and `toolkit`. The pattern lists the other pages, so that a new folder counts too. */

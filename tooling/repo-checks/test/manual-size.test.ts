@@ -15,10 +15,10 @@ describe('the size of the manual', () => {
   it('limits the README, and all guides together, but not the reference or the internals', () => {
     const full = {
       'README.md': words(1_000),
-      'docs/start/a.md': words(5_500),
-      'docs/guides/a.md': words(5_500),
-      'docs/operating/a.md': words(5_500),
-      'docs/toolkit/b.md': words(5_500),
+      'docs/start/a.md': words(6_000),
+      'docs/guides/a.md': words(6_000),
+      'docs/operating/a.md': words(6_000),
+      'docs/toolkit/b.md': words(6_000),
       'docs/reference/c.md': words(50_000),
       'docs/upgrading.md': words(1),
       'docs/api/e.md': 'unless '.repeat(100),
@@ -27,7 +27,7 @@ describe('the size of the manual', () => {
     expect(check(full)).toEqual([]);
     expect(check({ ...full, 'README.md': words(1_001), 'docs/loose.md': words(1) })).toEqual([
       expect.stringContaining('has 1001 words'),
-      expect.stringContaining('has 22001 words'),
+      expect.stringContaining('has 24001 words'),
     ]);
   });
 
