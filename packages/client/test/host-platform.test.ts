@@ -1,3 +1,4 @@
+import { mock } from 'node:test';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { hostPlatform } from '../src/host/host-platform.ts';
 
@@ -20,4 +21,25 @@ it('the error of a logger goes no further', async () => {
   });
   (await hostPlatform({ warn }, undefined)).logger.warn('a');
   expect(warn).toHaveBeenCalledOnce();
+});
+
+it('the clock runs on real time under fake timers, and takes no jump of a fake calendar for a sleep', async () => {
+  const { clock } = await hostPlatform(undefined, undefined);
+  const before = clock.now();
+  vi.useFakeTimers({ now: new Date('2100-01-01') });
+  onTestFinished(() => void vi.useRealTimers());
+  await new Promise<void>((resolve) => clock.setTimer(2, resolve));
+  expect(clock.wallNow()).toBe(Date.parse('2100-01-01'));
+  expect(clock.now() - before).toBeLessThan(3_600_000);
+});
+
+it('timers fire and can be cancelled if they were faked before the import', async () => {
+  mock.timers.enable();
+  onTestFinished(() => mock.timers.reset());
+  const copy = new URL('../src/host/real-time.ts?faked', import.meta.url).href;
+  const { realTime }: typeof import('../src/host/real-time.ts') = await import(copy);
+  const cancelled = vi.fn();
+  realTime.clearTimeout(realTime.setTimeout(cancelled, 1));
+  await new Promise<void>((resolve) => realTime.setTimeout(resolve, 2));
+  expect(cancelled).not.toHaveBeenCalled();
 });

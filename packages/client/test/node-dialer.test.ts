@@ -6,6 +6,7 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import { FIRST, SECOND } from '@smalti/config/certificates';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type WebSocket, WebSocketServer } from 'ws';
+import { realTime } from '../src/host/real-time.ts';
 import { connectSmalti } from '../src/index.ts';
 import { nodeDialer } from '../src/node/node-dialer.ts';
 
@@ -132,9 +133,11 @@ describe('an open socket', () => {
   it('is destroyed if its node does not complete the close', async () => {
     const { socket, far, closed } = await open();
     far.pause();
-    vi.useFakeTimers({ toFake: ['setTimeout'] });
+    const setTimer = vi.spyOn(realTime, 'setTimeout');
+    onTestFinished(() => setTimer.mockRestore());
     socket?.close();
-    vi.advanceTimersByTime(1_000).useRealTimers();
+    expect(setTimer).toHaveBeenCalledExactlyOnceWith(expect.any(Function), 1_000);
+    setTimer.mock.calls[0]?.[0]();
     await vi.waitFor(() => expect(closed).toHaveBeenCalled());
   });
 });

@@ -1,5 +1,6 @@
 import type { Clock, Timer } from '@smalti/core';
 import { inModuleScope } from './module-scope.ts';
+import { clearTimeout, performance, setTimeout, type Timeout } from './real-timers.ts';
 
 /** The longest delay that a Node.js timer supports. For longer delays the timer is rearmed. */
 const MAX_DELAY_MS = 2 ** 31 - 1;
@@ -13,7 +14,7 @@ export const nodeClock: Clock = Object.freeze({
   wallNow: () => Date.now(),
   setTimer: (delayMs: number, fire: () => void): Timer => {
     const due = performance.now() + delayMs;
-    let handle: NodeJS.Timeout;
+    let handle: Timeout;
     const arm = (): void => {
       const left = Math.max(0, due - performance.now());
       handle = setTimeout(ring, Math.min(Math.ceil(left), MAX_DELAY_MS));

@@ -1,4 +1,5 @@
 // A namespace import, because Node.js has zstd only since 22.15.
+
 import * as zlib from 'node:zlib';
 import {
   type CompressionCodec,
@@ -8,6 +9,7 @@ import {
   retainBuffer,
   type Scheduler,
 } from '@smalti/core';
+import { clearTimeout, queueMicrotask, setImmediate, setTimeout } from './real-timers.ts';
 import { type CallArguments, callInPool } from './threads/system-calls.ts';
 import { ThreadClaim } from './threads/thread-claim.ts';
 

@@ -1,5 +1,19 @@
 // These exports exist for Smalti's own packages, and may change in any release.
 export { type Heap, processHeap } from './heap.ts';
+export {
+  clearImmediate,
+  clearInterval,
+  clearTimeout,
+  nextTurn,
+  performance,
+  queueMicrotask,
+  replaceTimers,
+  setImmediate,
+  setInterval,
+  setTimeout,
+  sleep,
+  type Timeout,
+} from './real-timers.ts';
 export { examinePath } from './threads/thread-claim.ts';
 export { measureVolume } from './volume-space.ts';
 export { vmWatchdog } from './watchdog/watchdog.ts';

@@ -1,7 +1,8 @@
-import { performance } from 'node:perf_hooks';
+import perfHooks from 'node:perf_hooks';
 import type { Scheduler } from '@smalti/core';
 import { IdlePacer } from './idle-pacer.ts';
 import { inModuleScope } from './module-scope.ts';
+import { performance, setImmediate } from './real-timers.ts';
 
 /** The maximum number of rounds of end-of-turn work in one event loop turn. Work scheduled after that waits for the next turn. */
 const MAX_ROUNDS = 8;
@@ -14,7 +15,7 @@ const MAX_ROUNDS = 8;
 export class NodeScheduler implements Scheduler {
   readonly pacer = new IdlePacer({
     now: () => performance.now(),
-    idleMs: () => performance.nodeTiming.idleTime,
+    idleMs: () => perfHooks.performance.nodeTiming.idleTime,
     afterTurn: (done) => void setImmediate(done).unref(),
   });
   #endOfTurnWork: (() => void)[] = [];

@@ -7,9 +7,12 @@ import threads, { type WorkerOptions } from 'node:worker_threads';
 import { withFullPool } from '@smalti/config/full-pool';
 import { needs } from '@smalti/config/requirements';
 import type { DiskCallback, DiskError, DiskFile } from '@smalti/core';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type NodeDiskOptions, openDisk } from '../src/index.ts';
+import { replaceTimers } from '../src/real-timers.ts';
 import { examinePath, MAX_IDLE_MS, MAX_THREADS, ThreadClaim } from '../src/threads/thread-claim.ts';
+
+beforeAll(() => replaceTimers(globalThis));
 
 vi.mock('node:fs', { spy: true });
 

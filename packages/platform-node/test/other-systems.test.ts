@@ -2,9 +2,12 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { DiskCallback, DiskFile, DiskLock } from '@smalti/core';
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { afterEach, beforeAll, beforeEach, expect, it, vi } from 'vitest';
 import { retryTemporaryErrors } from '../src/disk/retry.ts';
 import { openDisk } from '../src/index.ts';
+import { replaceTimers } from '../src/real-timers.ts';
+
+beforeAll(() => replaceTimers(globalThis));
 
 /**
  * The next call of each function in `refusals` fails with the error code stored there. As in Deno, the mocked functions report success

@@ -1,6 +1,9 @@
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { toDiskError, toSyncError } from '../src/disk/disk-errors.ts';
 import { retryTemporaryErrors } from '../src/disk/retry.ts';
+import { replaceTimers } from '../src/real-timers.ts';
+
+beforeAll(() => replaceTimers(globalThis));
 
 const failure = (code: string) => Object.assign(new Error(`${code}: something, open 'x'`), { code });
 

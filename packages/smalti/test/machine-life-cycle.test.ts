@@ -7,10 +7,13 @@ import { promisify } from 'node:util';
 import { freeAddresses } from '@smalti/config/free-port';
 import { THOROUGH } from '@smalti/config/thorough';
 import { silentLogger } from '@smalti/core';
-import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { replaceTimers } from '@smalti/platform-node/internal';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { connectSmalti, type MachineContext, openSmalti } from '../src/index.ts';
 import { testCluster } from '../src/testing.ts';
 import { names, SIGNATURE as signature } from './hand-written-machine.ts';
+
+beforeAll(() => replaceTimers(globalThis));
 
 const home = mkdtempSync(join(tmpdir(), 'smalti-life-cycle-'));
 afterAll(() => rmSync(home, { recursive: true }));

@@ -1,5 +1,5 @@
 import { createHash, getFips } from 'node:crypto';
-import { setImmediate } from 'node:timers/promises';
+import { scheduler } from 'node:timers/promises';
 import { SmaltiError, toHex } from '@smalti/core';
 import { AwsV4Signer } from 'aws4fetch';
 import { findCredentialFlaw, type S3Credentials, trimCredentials } from './credentials.ts';
@@ -134,7 +134,7 @@ async function checksumHeader(body: Uint8Array, sha256: Uint8Array): Promise<Rec
     };
   const md5 = createHash('md5');
   for (let at = 0; at < body.length; at += MD5_SLICE_BYTES) {
-    if (at > 0) await setImmediate();
+    if (at > 0) await scheduler.yield();
     md5.update(body.subarray(at, at + MD5_SLICE_BYTES));
   }
   return { 'content-md5': md5.digest('base64') };

@@ -63,7 +63,7 @@ export class Dialler {
     // Some hosts pass `parseAddress` but are invalid, such as 256.1.1.1.
     if (!place || place.port === 0 || !URL.canParse(`ws${rest}`)) {
       const detail = `cannot connect to ${JSON.stringify(address.slice(0, 80))}: an address must be host:port`;
-      queueMicrotask(() => once(() => events.failed('LINK_LOST', detail)));
+      void Promise.resolve().then(() => once(() => events.failed('LINK_LOST', detail)));
       return () => once(() => {});
     }
     const attempt = (secure: boolean, otherwise: (() => void) | null): void => {

@@ -2,6 +2,7 @@ import { type Clock, type Logger, type Random, SmaltiError, silentLogger, type T
 import { runDetached } from '@smalti/core/internal';
 import { nodeDialer } from '#node-dialer';
 import type { ClientPlatform, Dial } from '../platform.ts';
+import { type HostTime, isFake, realTime } from './real-time.ts';
 
 interface HostWebSocket {
   binaryType: string;
@@ -16,12 +17,8 @@ interface HostWebSocket {
 /** The globals that browsers, Node.js, Bun and Deno share. */
 export interface HostGlobals {
   readonly WebSocket?: new (url: string) => HostWebSocket;
-  readonly Date: { now(): number };
-  readonly performance: { now(): number };
   readonly crypto: { getRandomValues(bytes: Uint8Array): Uint8Array };
   readonly console: Logger;
-  setTimeout(fire: () => void, ms: number): unknown;
-  clearTimeout(timer: unknown): void;
 }
 
 /** The host is assumed to have slept if, between two readings, the wall clock has advanced this much more than the monotonic clock. */
@@ -35,16 +32,18 @@ const TIMER_STEP_MS = 1_000;
  * lease early.
  */
 export class SleepAwareClock implements Clock {
-  readonly #host: Pick<HostGlobals, 'Date' | 'performance' | 'setTimeout' | 'clearTimeout'>;
+  readonly #host: HostTime;
   #sleptMs = 0;
   #wallLeadMs = Number.POSITIVE_INFINITY;
 
-  constructor(host: Pick<HostGlobals, 'Date' | 'performance' | 'setTimeout' | 'clearTimeout'>) {
+  constructor(host: HostTime) {
     this.#host = host;
   }
 
   now(): number {
     const monotonic = this.#host.performance.now();
+    // A fake calendar jumps, also when the real one returns, although the host has not slept.
+    if (isFake(this.#host.Date)) return monotonic + this.#sleptMs;
     const lead = this.wallNow() - monotonic;
     if (lead - this.#wallLeadMs > MIN_HOST_SLEEP_MS) this.#sleptMs += lead - this.#wallLeadMs;
     this.#wallLeadMs = lead;
@@ -97,7 +96,7 @@ export async function hostPlatform(
   };
   const open = dial ?? globalDialer(host);
   return {
-    clock: new SleepAwareClock(host),
+    clock: new SleepAwareClock(realTime),
     random,
     logger: { ...silentLogger, warn },
     // A socket serves all requests, and would keep the async context of the one that opens it.

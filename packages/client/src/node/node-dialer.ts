@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import type { WebSocket } from 'ws';
+import { realTime } from '../host/real-time.ts';
 import type { Dial, SocketEvents } from '../platform.ts';
 
 /** A socket is destroyed if its node has not completed the close after this time. Otherwise a silent node would keep the process alive. */
@@ -56,7 +57,9 @@ export async function nodeDialer(ca: readonly (string | Uint8Array)[] | undefine
       send: (frame) => socket.send(frame),
       close() {
         socket.close();
-        setTimeout(() => socket.terminate(), CLOSE_TIMEOUT_MS).unref();
+        if (socket.readyState === socket.CLOSED) return;
+        const timer = realTime.setTimeout(() => socket.terminate(), CLOSE_TIMEOUT_MS);
+        socket.once('close', () => realTime.clearTimeout(timer));
       },
     };
   };

@@ -2,6 +2,7 @@
  * Makes the stores of a node wait while its directory has lost files. To the group, that node then has a disk that hangs. A store must not
  * fail instead, because the node would stop and close descriptors that may be the last copy of the data.
  */
+
 import { join } from 'node:path';
 import {
   type Disk,
@@ -15,6 +16,7 @@ import {
   type StoreCallback,
 } from '@smalti/core';
 import { IDENTITY_FILE } from '@smalti/core/steps';
+import { queueMicrotask } from '@smalti/platform-node/internal';
 import { chunkFiles } from '@smalti/storage-chunks';
 import { walFiles } from '@smalti/storage-wal';
 import type { FileWatch, LossDetection } from './file-watch.ts';

@@ -1,5 +1,6 @@
 import { type LogFields, type Logger, onAbort, SmaltiError } from '@smalti/core';
 import { stderrLogger } from '@smalti/platform-node';
+import { clearInterval, setInterval } from '@smalti/platform-node/internal';
 import type { AnyGroup } from '../machine/node-machine.ts';
 
 /** How often a process that waits for its group logs the reason. */

@@ -1,4 +1,5 @@
 import type { SmaltiError } from '@smalti/core';
+import { setImmediate } from '@smalti/platform-node/internal';
 import type { Group, GroupHandle } from '@smalti/raft';
 import type { Admitted, Gateway } from './gateway.ts';
 
@@ -53,7 +54,7 @@ function guardedWrites<C, Q, R>(handle: GroupHandle<C, Q, R>, gateway: Gateway<C
       if (verdict.refused !== null) {
         const error: SmaltiError = gateway.errorOf(verdict);
         // Call `done` asynchronously, so that a caller that resubmits from `done` cannot starve the event loop.
-        setImmediate(done, error, null);
+        setImmediate(() => done(error, null));
         return;
       }
       handle.submit(

@@ -1,4 +1,5 @@
 import type { Meter } from '@smalti/core';
+import { performance } from '@smalti/platform-node/internal';
 import type { GroupEvent } from '@smalti/raft';
 import type { KvMetrics } from '../service/node-service.ts';
 import { allMetrics, histogramBounds, workersMetric } from './all-metrics.ts';

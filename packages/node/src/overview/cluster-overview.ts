@@ -1,4 +1,5 @@
 import { serviceOf } from '@smalti/core/internal';
+import { performance } from '@smalti/platform-node/internal';
 import type { GroupEvent } from '@smalti/raft';
 import type { AuditEntry } from '../audit/audit-entry.ts';
 import { isKeyspace } from '../machine/node-machine.ts';

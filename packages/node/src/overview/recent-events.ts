@@ -1,4 +1,5 @@
 import type { SyncProgress } from '@smalti/core';
+import { performance } from '@smalti/platform-node/internal';
 import type { GroupEvent } from '@smalti/raft';
 import type { CatchUpReport, EventReport } from '../view/view.ts';
 import { describeEvent } from './event-descriptions.ts';

@@ -1,4 +1,5 @@
 import type { PeerId } from '@smalti/core';
+import { performance } from '@smalti/platform-node/internal';
 import type { AnyGroup } from '../machine/node-machine.ts';
 
 /** The request with which a node measures its round-trip time to a peer. */

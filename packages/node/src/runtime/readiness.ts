@@ -1,4 +1,5 @@
 import type { Clock, Refusal, SmaltiError } from '@smalti/core';
+import { clearTimeout, setTimeout } from '@smalti/platform-node/internal';
 import { describeCatchUp, type GroupStatus } from '@smalti/raft';
 import type { AnyGroup } from '../machine/node-machine.ts';
 import { OnlineTracker } from './online-tracker.ts';

@@ -1,5 +1,6 @@
 import { readFile, stat } from 'node:fs/promises';
 import type { Logger } from '@smalti/core';
+import { clearInterval, setInterval, type Timeout } from '@smalti/platform-node/internal';
 import { whyUnreadable } from '../settings/flag-values.ts';
 import { UsageError } from '../settings/usage-error.ts';
 
@@ -28,7 +29,7 @@ interface WatchedFiles {
 export class ReloadedFiles {
   readonly #logger: Logger;
   readonly #watched: WatchedFiles[] = [];
-  #timer: NodeJS.Timeout | null = null;
+  #timer: Timeout | null = null;
   #pendingPoll: Promise<void> | null = null;
 
   constructor(logger: Logger) {

@@ -1,3 +1,4 @@
+import { performance } from '@smalti/platform-node/internal';
 import type { CommandReport } from '../view/view.ts';
 
 /** How long a sample stays in the report. */

@@ -1,7 +1,10 @@
 import { type DiskCallback, type DiskFile, silentLogger } from '@smalti/core';
 import { nodeClock } from '@smalti/platform-node';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { replaceTimers } from '@smalti/platform-node/internal';
+import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { StartWatch } from '../../src/data-directory/start-watch.ts';
+
+beforeAll(() => replaceTimers(globalThis));
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

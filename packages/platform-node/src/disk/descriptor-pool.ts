@@ -1,5 +1,6 @@
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
+import { setImmediate } from '../real-timers.ts';
 import { isResourceError } from './disk-errors.ts';
 import { retryTemporaryErrors } from './retry.ts';
 

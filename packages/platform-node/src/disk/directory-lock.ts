@@ -3,6 +3,7 @@ import { readFile, stat, unlink, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { type DiskCallback, DiskError, type DiskLock } from '@smalti/core';
+import { nextTick } from '../real-timers.ts';
 import { isResourceError, toDiskError } from './disk-errors.ts';
 import { lockFile } from './file-lock.ts';
 import { PRIVATE_FILE } from './private-modes.ts';
@@ -30,9 +31,9 @@ export function isLockFile(name: string): boolean {
 export function lockDirectory(folder: string, name: string, done: DiskCallback<DiskLock>): void {
   // Call `done` outside the promise chain, so that an exception from it does not become a rejection.
   acquire(folder, name).then(
-    (lock) => process.nextTick(done, null, lock),
+    (lock) => nextTick(() => done(null, lock)),
     (error: Error) => {
-      process.nextTick(done, error instanceof DiskError ? error : toDiskError(error, name), undefined);
+      nextTick(() => done(error instanceof DiskError ? error : toDiskError(error, name), undefined as never));
     },
   );
 }
@@ -112,7 +113,7 @@ function createDiskLock(note: string, socket: SocketLock, releaseFile: () => voi
   return {
     release: (done) => {
       released ??= release();
-      void released.then(() => process.nextTick(done, null));
+      void released.then(() => nextTick(() => done(null)));
     },
   };
 }

@@ -10,6 +10,7 @@ import {
   type OpenMode,
   SmaltiError,
 } from '@smalti/core';
+import { setImmediate } from '../real-timers.ts';
 import { ThreadClaim } from '../threads/thread-claim.ts';
 import { measureVolume } from '../volume-space.ts';
 import { DescriptorPool } from './descriptor-pool.ts';

@@ -1,6 +1,7 @@
 import * as fs from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
 import { type DiskCallback, DiskError, type DiskFile, declareBorrower, invariant } from '@smalti/core';
+import { setImmediate } from '../real-timers.ts';
 import type { DiskThread } from '../threads/disk-thread.ts';
 import type { Done } from '../threads/system-calls.ts';
 import type { ThreadClaim } from '../threads/thread-claim.ts';

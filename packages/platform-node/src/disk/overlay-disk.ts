@@ -6,6 +6,7 @@ import {
   type DiskLock,
   type OpenMode,
 } from '@smalti/core';
+import { setImmediate } from '../real-timers.ts';
 
 /** A file's contents as callers see them: the real file with in-memory changes on top. */
 interface Content {

@@ -1,3 +1,4 @@
+import { setTimeout } from '../real-timers.ts';
 import { isResourceError, mayBeBusy } from './disk-errors.ts';
 
 const RETRY_MS = 100;

@@ -3,6 +3,7 @@ import * as fs from 'node:fs';
 import { devNull } from 'node:os';
 import type { Worker } from 'node:worker_threads';
 import { inModuleScope } from '../module-scope.ts';
+import { clearInterval, setImmediate, setInterval, type Timeout } from '../real-timers.ts';
 import { type CallArguments, type CallName, type CallResult, callInPool, type Done } from './system-calls.ts';
 import {
   CALL_COUNT,
@@ -41,7 +42,7 @@ export class DiskThread {
   #slotId: number | null = null;
   /** The replies from this id on are deferred. It is null until the first reply in a turn of the event loop. */
   #firstDeferredId: number | null = null;
-  #startTimer: ReturnType<typeof setInterval> | undefined;
+  #startTimer: Timeout | undefined;
 
   constructor() {
     try {
@@ -184,7 +185,7 @@ export class DiskThread {
     else {
       // Replies keep their order, so that a successful sync cannot overtake a failed one.
       this.#firstDeferredId = 0;
-      setImmediate(done, error, value);
+      setImmediate(() => done(error, value));
     }
   }
 

@@ -1,5 +1,6 @@
 import * as fs from 'node:fs';
 import zlib from 'node:zlib';
+import { nextTick } from '../real-timers.ts';
 
 /** `stat` and `lstat` return these facts about a file. */
 export interface FileFacts {
@@ -66,7 +67,7 @@ const POOL_CALLS: { [Name in CallName]: (args: CallArguments<Name>, done: Done<C
         const run: (bytes: Uint8Array, options: object, done: Done<Uint8Array>) => void = zlib[name];
         run(bytes, options, done);
       } catch (error) {
-        process.nextTick(done, error);
+        nextTick(() => done(error as Error, undefined as never));
       }
     },
   };

@@ -1,4 +1,5 @@
 import { dirname, resolve } from 'node:path';
+import { clearTimeout, setTimeout, type Timeout } from '../real-timers.ts';
 import { DiskThread } from './disk-thread.ts';
 import { type CallArguments, type CallName, type CallResult, callInPool, type Done } from './system-calls.ts';
 
@@ -8,7 +9,7 @@ export const MAX_THREADS = 8;
 export const MAX_IDLE_MS = 2_000;
 
 const claimsWithThread = new Set<ThreadClaim>();
-const idleThreads = new Map<DiskThread, ReturnType<typeof setTimeout>>();
+const idleThreads = new Map<DiskThread, Timeout>();
 
 /**
  * Gives its owner, such as a disk, a thread of its own for as long as a call is pending or a file is open. A `Disk` is never closed, so
@@ -61,9 +62,7 @@ export class ThreadClaim {
     this.#thread = null;
     const timer = setTimeout(() => {
       if (idleThreads.delete(thread)) thread.stop();
-    }, MAX_IDLE_MS);
-    // With the DOM's timers, as in some test environments, a timer is a number.
-    timer.unref?.();
+    }, MAX_IDLE_MS).unref();
     idleThreads.set(thread, timer);
   }
 }

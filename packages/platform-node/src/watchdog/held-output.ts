@@ -1,3 +1,5 @@
+import { nextTick } from '../real-timers.ts';
+
 /** Further writes are joined, because the system calls of an endless loop's lines would block the process for seconds. */
 const MAX_SEPARATE_WRITES = 1000;
 /** Output is dropped once this much is held. */
@@ -75,7 +77,7 @@ export class HeldOutput {
     }
     // A stream that forwards its output waits for each callback.
     for (const [done, count] of this.#droppedCounts)
-      process.nextTick(() => {
+      nextTick(() => {
         for (let i = 0; i < count; i++) done(null);
       });
     this.#droppedCounts.clear();

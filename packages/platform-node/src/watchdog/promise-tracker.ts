@@ -1,5 +1,5 @@
-import { clearTimeout, setTimeout } from 'node:timers';
 import v8 from 'node:v8';
+import { clearTimeout, nextTick, setTimeout, type Timeout } from '../real-timers.ts';
 
 /** The hooks slow every promise of the process down, so they wait no longer than this for the last promises of a handler. */
 const MAX_WAIT_MS = 10_000;
@@ -22,7 +22,7 @@ export class PromiseTracker {
   /** Maps each continuation that was created after its handler's run to its parent. */
   readonly #lateParents = new WeakMap<Promise<unknown>, Tracked>();
   /** Counts the promises that may still get a continuation, as after an `await`. */
-  #waiting: { count: number; readonly timer: ReturnType<typeof setTimeout> } | null = null;
+  #waiting: { count: number; readonly timer: Timeout } | null = null;
   #stopLateHooks: (() => void) | null = null;
   #isCatching = false;
 
@@ -63,7 +63,7 @@ export class PromiseTracker {
     const onRejected = (thrown: unknown): void => {
       settle();
       // Node.js, too, takes a rejection for unhandled once all microtasks have run.
-      process.nextTick(() => {
+      nextTick(() => {
         endWait();
         if (tracked.continuations === 0) onUnhandled(thrown);
       });

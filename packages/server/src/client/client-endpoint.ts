@@ -4,7 +4,13 @@ import type { Socket } from 'node:net';
 import { FRAME_BYTES, MAX_HELLO_BYTES } from '@smalti/client/internal';
 import { type Logger, onAbort } from '@smalti/core';
 import { type Access, type NodeService, processHeap } from '@smalti/node/internal';
-import { vmWatchdog } from '@smalti/platform-node/internal';
+import {
+  clearTimeout,
+  performance,
+  setImmediate,
+  setTimeout,
+  vmWatchdog,
+} from '@smalti/platform-node/internal';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { processClock } from '../shares/process-clock.ts';
 import { largestOf, type Shares } from '../shares/shares.ts';

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { setImmediate } from 'node:timers/promises';
+import { nextTurn } from '@smalti/platform-node/internal';
 import type { Context } from 'hono';
 import { HttpError } from './http-error.ts';
 import type { HttpEnv } from './raw-path.ts';
@@ -28,7 +28,7 @@ export interface Resource {
 export async function computeEtag(latin1: string): Promise<string> {
   const hash = createHash('sha256');
   for (let at = 0; at < latin1.length; at += HASH_SLICE_BYTES) {
-    if (at > 0) await setImmediate();
+    if (at > 0) await nextTurn();
     hash.update(latin1.slice(at, at + HASH_SLICE_BYTES), 'latin1');
   }
   return `"${hash.digest('hex').slice(0, 32)}"`;

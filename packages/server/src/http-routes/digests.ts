@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type AnyStateMachine, isSnapshotStateMachine, SmaltiError, type Snapshot } from '@smalti/core';
 import { type AnyGroup, checkedMachineOf, isKeyspace, type NodeService } from '@smalti/node/internal';
+import { clearTimeout, nextTurn, performance, setTimeout } from '@smalti/platform-node/internal';
 
 /** A digest of the whole state after the entry at that index was applied. */
 export interface Digest {

@@ -1,6 +1,6 @@
-import { setImmediate } from 'node:timers/promises';
 import type { KvCommand, KvResult } from '@smalti/keyspace';
 import { gatewayOf, guardedHandle, type KvService } from '@smalti/node/internal';
+import { nextTurn } from '@smalti/platform-node/internal';
 import { type Context, Hono } from 'hono';
 import { withShare } from '../http-requests/await-share.ts';
 import { parseSequence } from '../http-requests/client-sessions.ts';
@@ -87,7 +87,7 @@ function streamInPieces(value: string): ReadableStream<Uint8Array> {
   return new ReadableStream({
     async pull(controller) {
       // A fast client would otherwise get all pieces in one turn of the event loop.
-      await setImmediate();
+      await nextTurn();
       controller.enqueue(Buffer.from(value.slice(at, at + PIECE_BYTES), 'latin1'));
       at += PIECE_BYTES;
       if (at >= value.length) controller.close();

@@ -1,6 +1,5 @@
 import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { setTimeout as pause } from 'node:timers/promises';
 import { getRequestListener } from '@hono/node-server';
 import type { Logger } from '@smalti/core';
 import {
@@ -11,6 +10,7 @@ import {
   type NodeTls,
   type ServerCounts,
 } from '@smalti/node/internal';
+import { clearTimeout, setTimeout, sleep, type Timeout } from '@smalti/platform-node/internal';
 import { HttpError } from '../http-requests/http-error.ts';
 import { processClock } from '../shares/process-clock.ts';
 import { Shares } from '../shares/shares.ts';
@@ -138,13 +138,13 @@ export class HttpServer {
   async drain(maxMs: number): Promise<void> {
     this.#responseDrain.beginDrain();
     this.#clientUpgrades.drain();
-    let late: NodeJS.Timeout | undefined;
+    let late: Timeout | undefined;
     const over = new Promise<void>((resolve) => {
       late = setTimeout(resolve, maxMs);
     });
     // Closing an idle connection can race with a request, whose client would then not know the outcome.
     if (this.#closePromise === null && (await this.#hasConnections()))
-      await pause(Math.min(DRAIN_GRACE_MS, maxMs));
+      await sleep(Math.min(DRAIN_GRACE_MS, maxMs));
     this.#closePromise ??= new Promise<void>((resolve) => this.#server.close(() => resolve()));
     this.#tlsAcceptor?.close();
     await Promise.race([this.#closePromise, over]);

@@ -1,4 +1,5 @@
 import type { Logger } from '@smalti/core';
+import { performance } from '@smalti/platform-node/internal';
 
 /** A connection that holds memory for its client. */
 export interface MemoryHolder {

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { sleep } from '@smalti/platform-node/internal';
 
 /**
  * The bytes that are sent one at a time. The first makes a closed client reset the connection, so that a later write fails. Behind a TCP

@@ -1,3 +1,4 @@
+import { performance } from '@smalti/platform-node/internal';
 import type { ClientCall, RespCommand, StopReason } from './context/command.ts';
 import type { ConnectionState } from './context/connection-state.ts';
 import { endsWhenRefused } from './execution/refusals.ts';

@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import type { Logger } from '@smalti/core';
+import { clearTimeout, performance, setTimeout, type Timeout } from '@smalti/platform-node/internal';
 import { unfinishedReadsOf } from '../shares/unfinished-reads.ts';
 import type { ClientMemory, MemoryHolder } from './client-memory.ts';
 import { changesProtocol } from './commands/connection.ts';
@@ -46,7 +47,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   readonly #flusher: TurnFlusher;
   readonly #clientMemory: ClientMemory;
   readonly #logger: Logger;
-  #stallTimer: NodeJS.Timeout | undefined;
+  #stallTimer: Timeout | undefined;
   /** The memory use last reported to `ClientMemory`. */
   #reportedBytes = 0;
   readonly #parser: RespParser;
@@ -55,7 +56,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   #readerProbe: ReaderProbe | null = null;
   /** True while the socket's write buffer is full. */
   #isSocketFull = false;
-  #readAheadTimer: NodeJS.Timeout | undefined;
+  #readAheadTimer: Timeout | undefined;
   #readsAhead = false;
   #isFlushDue = false;
   /** True if the connection should close as soon as a reply is sent and no request remains in flight. */

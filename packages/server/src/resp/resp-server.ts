@@ -14,6 +14,7 @@ import {
   type ServerCounts,
   type TopicBroker,
 } from '@smalti/node/internal';
+import { clearTimeout, performance, setTimeout, type Timeout } from '@smalti/platform-node/internal';
 import { largeCommandBytes } from '@smalti/raft';
 import { DescriptorReserve } from '../sockets/descriptor-reserve.ts';
 import { refuseConnection } from '../sockets/refuse-connection.ts';
@@ -214,7 +215,7 @@ export class RespServer implements ServerState {
     this.#closePromise ??= new Promise<void>((resolve) => this.#server.close(() => resolve()));
     for (const each of this.#connections) each.leave();
     const busy = setTimeout(() => this.#closeConnections(), Math.min(DRAIN_GRACE_MS, maxMs));
-    let late: NodeJS.Timeout | undefined;
+    let late: Timeout | undefined;
     const over = new Promise<void>((resolve) => {
       late = setTimeout(resolve, maxMs);
     });

@@ -1,3 +1,5 @@
+import { queueMicrotask, setImmediate } from '@smalti/platform-node/internal';
+
 /** Something that has replies to send. */
 export interface Flushable {
   flush(): void;

@@ -1,4 +1,11 @@
 import type { Clock } from '@smalti/core';
+import {
+  clearImmediate,
+  clearTimeout,
+  performance,
+  setImmediate,
+  setTimeout,
+} from '@smalti/platform-node/internal';
 
 /** The real clock of the HTTP server and the client endpoint. */
 export const processClock: Pick<Clock, 'now' | 'wallNow' | 'setTimer'> = {

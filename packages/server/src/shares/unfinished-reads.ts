@@ -1,5 +1,6 @@
 import type { KvMachine, KvStream } from '@smalti/keyspace';
 import { type GatewayDeps, gatewayOf } from '@smalti/node/internal';
+import { queueMicrotask } from '@smalti/platform-node/internal';
 import { largestOf } from './shares.ts';
 
 /** The reads are checked whenever writes have replaced this much of their data. */

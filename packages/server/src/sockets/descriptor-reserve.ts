@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import type { Logger } from '@smalti/core';
+import { performance } from '@smalti/platform-node/internal';
 
 /** The size of the reserve: at most `MAX_RESERVED_DESCRIPTORS` descriptors, and at most `RESERVED_SHARE` of the process's limit. */
 const MAX_RESERVED_DESCRIPTORS = 128;

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { clearTimeout, setTimeout } from '@smalti/platform-node/internal';
 
 /** How long a client has to read its refusal, in milliseconds. */
 const CLOSE_DELAY_MS = 200;

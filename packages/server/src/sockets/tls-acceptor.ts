@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import { createServer, type Server } from 'node:tls';
 import type { NodeTls } from '@smalti/node/internal';
+import { clearTimeout, setTimeout } from '@smalti/platform-node/internal';
 import { refuseConnection } from './refuse-connection.ts';
 
 /** The first byte of a TLS handshake. */

@@ -1,6 +1,9 @@
 import { EventEmitter } from 'node:events';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { replaceTimers } from '@smalti/platform-node/internal';
+import { beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { keepAlive } from '../../src/client/client-endpoint.ts';
+
+beforeAll(() => replaceTimers(globalThis));
 
 function keptAlive() {
   const socket = Object.assign(new EventEmitter(), { ping: vi.fn(), terminate: vi.fn() });

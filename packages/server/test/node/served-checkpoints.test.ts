@@ -1,10 +1,13 @@
 import { cursor } from '@smalti/core';
 import { servedCheckpoints, WatchedLeases } from '@smalti/node/internal';
 import { nodePlatform } from '@smalti/platform-node';
+import { replaceTimers } from '@smalti/platform-node/internal';
 import type { Checkpoints } from '@smalti/raft';
 import { MemorySnapshotStore } from '@smalti/storage-memory';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { FakeGroup } from '../support/fake-group.ts';
+
+beforeAll(() => replaceTimers(globalThis));
 
 /** A group that records checkpoint requests and their replies, in order. */
 class RecordingGroup extends FakeGroup {

@@ -11,10 +11,13 @@ import {
 } from '@smalti/config/aborts';
 import { Leaks } from '@smalti/config/leaks';
 import { onAbort, silentLogger } from '@smalti/core';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { replaceTimers } from '@smalti/platform-node/internal';
+import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { RespServer } from '../../src/resp/resp-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { request } from '../support/raw-client.ts';
+
+beforeAll(() => replaceTimers(globalThis));
 
 const VICTIM_AT_MS = 9;
 const PUSHED_AT_MS = 17;

@@ -1,11 +1,14 @@
 import { silentLogger } from '@smalti/core';
 import { type KvCommand, type KvPage, KvStream } from '@smalti/keyspace';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { replaceTimers } from '@smalti/platform-node/internal';
+import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { scheduleStep } from '../../src/resp/execution/time-slices.ts';
 import { MAX_STALL_MS } from '../../src/resp/resp-connection.ts';
 import { RespServer } from '../../src/resp/resp-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient } from '../support/raw-client.ts';
+
+beforeAll(() => replaceTimers(globalThis));
 
 let group: FakeGroup;
 let server: RespServer;

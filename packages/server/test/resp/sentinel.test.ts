@@ -1,12 +1,15 @@
 import { silentLogger } from '@smalti/core';
 import type { KvOverview } from '@smalti/node/internal';
 import { nodeClock, nodeRandom } from '@smalti/platform-node';
+import { replaceTimers } from '@smalti/platform-node/internal';
 import type { GroupEvent } from '@smalti/raft';
 import { Redis } from 'ioredis';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { RespServer } from '../../src/resp/resp-server.ts';
 import { DISK_STALL, FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient, request } from '../support/raw-client.ts';
+
+beforeAll(() => replaceTimers(globalThis));
 
 /** The Redis addresses that the other nodes report. This node is n1, at 127.0.0.1:7001. */
 let addresses: Record<string, string | null>;

@@ -1,7 +1,10 @@
 import { KvMachine } from '@smalti/keyspace';
 import { RemoteWaiters } from '@smalti/node/internal';
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { replaceTimers } from '@smalti/platform-node/internal';
+import { afterEach, beforeAll, beforeEach, expect, it, vi } from 'vitest';
 import { ANNOUNCE_AFTER_MS, MAX_YIELD_MS, WaitQueues } from '../../src/resp/context/wait-queues.ts';
+
+beforeAll(() => replaceTimers(globalThis));
 
 const WANT = { db: 0, key: 'l', type: 'list', group: '', count: 1 } as const;
 

@@ -1,12 +1,13 @@
 import { getEventListeners } from 'node:events';
 import { InvariantError } from '@smalti/core';
+import { replaceTimers } from '@smalti/platform-node/internal';
 import type { Scheduled } from '@smalti/simulator';
 import type { World } from './world.ts';
 
 type Callback = (...args: unknown[]) => void;
 
 /**
- * Runs `work` with the global timers and clocks on virtual time. The Redis server calls them directly, because an injected clock would slow
+ * Runs `work` with the global timers and clocks on virtual time. The Redis server has no port for them, because an injected clock would slow
  * its hottest path. Timers that are still pending at the end run for real: the server's state for the whole process depends on them.
  */
 export async function withVirtualGlobals<T>({ sim }: World, work: () => Promise<T>): Promise<T> {
@@ -39,9 +40,11 @@ export async function withVirtualGlobals<T>({ sim }: World, work: () => Promise<
   AbortSignal.any = (sources) => signals[signals.push(any(sources)) - 1] as AbortSignal;
   const { prepareStackTrace } = Error;
   Error.prepareStackTrace = formatStack;
+  const restoreTimers = replaceTimers(globalThis);
   try {
     return await work();
   } finally {
+    restoreTimers();
     Object.assign(globalThis, real);
     Error.prepareStackTrace = prepareStackTrace;
     AbortSignal.any = any;

@@ -5,9 +5,17 @@ const ITEMS_PER_CLOCK_CHECK = 64;
 /** The host's clock and timers decide only when a walk yields, never what it returns. */
 const host = globalThis as unknown as {
   readonly performance: { now(): number };
-  readonly setImmediate?: (callback: () => void) => unknown;
   readonly setTimeout: (callback: () => void) => unknown;
+  readonly process?: {
+    getBuiltinModule?(name: 'node:timers/promises'): { scheduler?: { yield?(): Promise<void> } } | undefined;
+  };
 };
+
+/** Unlike `setImmediate`, `scheduler.yield` keeps working under fake timers. */
+function nextTurn(): Promise<void> {
+  const scheduler = host.process?.getBuiltinModule?.('node:timers/promises')?.scheduler;
+  return scheduler?.yield?.() ?? new Promise((resolve) => host.setTimeout(resolve));
+}
 
 /**
  * Visits each item and yields to the event loop between time slices. If the visitor returns `pause`, the clock is checked at once. If it
@@ -29,8 +37,7 @@ export async function inSlices<Item>(
         item = items.next();
       }
     } while (item.done !== true && host.performance.now() < end);
-    if (item.done !== true)
-      await new Promise<void>((resolve) => (host.setImmediate ?? host.setTimeout)(resolve));
+    if (item.done !== true) await nextTurn();
     signal?.throwIfAborted();
   }
 }

@@ -1,8 +1,8 @@
-import { setImmediate } from 'node:timers/promises';
 import { awaitNextPart } from '@smalti/core/internal';
 import type { KvCommand, KvMachine, KvResult } from '@smalti/keyspace';
 import type { JobView } from '@smalti/keyspace/wire';
 import type { JobsChanged } from '@smalti/node/view';
+import { nextTurn } from '@smalti/platform-node/internal';
 import { queueView, storedJobs } from '../../listings/listings.ts';
 
 /** One log entry changes at most this many jobs, so that other writes are not held up. */
@@ -67,7 +67,7 @@ export class JobChanges {
       const count = Math.min(JOBS_PER_ENTRY, total - this.changed);
       const { jobs, next } = storedJobs(this.#machine, { op: 'listjobs', name, state, after, count });
       // A long series of empty pages must not block the event loop.
-      await (jobs.length === 0 ? setImmediate() : this.#applyAction(jobs));
+      await (jobs.length === 0 ? nextTurn() : this.#applyAction(jobs));
       after = next;
     }
     return { changed: this.changed, done: true };

@@ -12,6 +12,7 @@ import {
   usesKeyspace,
 } from '@smalti/node/internal';
 import type { JobsChanged } from '@smalti/node/view';
+import { performance } from '@smalti/platform-node/internal';
 import type { Context } from 'hono';
 import { describeCaller } from '../../http-requests/admin-token.ts';
 import { awaitGroup, handleOf } from '../../http-requests/group-handles.ts';

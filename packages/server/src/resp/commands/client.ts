@@ -1,3 +1,4 @@
+import { performance } from '@smalti/platform-node/internal';
 import { type Arguments, reject, SYNTAX_ERROR, toInteger, withArgs } from '../arguments/arguments.ts';
 import { type Call, type RespCommand, word } from '../context/command.ts';
 import type { ConnectionState } from '../context/connection-state.ts';

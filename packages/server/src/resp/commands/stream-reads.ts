@@ -1,4 +1,5 @@
 import type { KvMachine, StreamId } from '@smalti/keyspace';
+import { clearTimeout, setTimeout, type Timeout } from '@smalti/platform-node/internal';
 import { type Arguments, clampCount, reject, withArgs } from '../arguments/arguments.ts';
 import { toId } from '../arguments/stream-ids.ts';
 import type { Call, RespCommand } from '../context/command.ts';
@@ -122,7 +123,7 @@ function cursorAt(machine: KvMachine, db: number, key: string): Cursor | null {
  */
 function blockingRead(call: Call, { streams, count }: ReadArguments, timeoutMs: number): string | null {
   const nothing = nullArray(call.connection.protocol);
-  let timer: NodeJS.Timeout | undefined;
+  let timer: Timeout | undefined;
   let unsubscribes: (() => void)[] | null = null;
   let isOver = false;
   const finish = (reply: Reply): void => {

@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import type { KvCommand } from '@smalti/keyspace';
 import type { Access, Gateway, KvHandle, KvService, TopicBroker } from '@smalti/node/internal';
+import { performance } from '@smalti/platform-node/internal';
 import type { CommandOptions } from '@smalti/raft';
 import type { OnResult } from '../batching/batch.ts';
 import { ConnectionBatcher } from '../batching/connection-batcher.ts';

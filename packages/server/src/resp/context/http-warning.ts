@@ -1,4 +1,5 @@
 import type { Logger } from '@smalti/core';
+import { performance } from '@smalti/platform-node/internal';
 
 /** The minimum interval between warnings, so that an attacker cannot flood the log. */
 const WARNING_INTERVAL_MS = 60_000;

@@ -1,3 +1,5 @@
+import { performance } from '@smalti/platform-node/internal';
+
 /** Scripts should be answered within this time, which is well below the timeout of a command. In milliseconds. */
 const TARGET_LATENCY_MS = 1_000;
 /** The window starts small, because the cost of the scripts is not known yet. */

@@ -1,5 +1,6 @@
 import type { KvMachine } from '@smalti/keyspace';
 import type { RemoteWaiters } from '@smalti/node/internal';
+import { clearTimeout, queueMicrotask, setTimeout, type Timeout } from '@smalti/platform-node/internal';
 
 /** A client is announced to the other nodes once it has been blocked this long. The workers of a busy queue therefore cause no messages. */
 export const ANNOUNCE_AFTER_MS = 100;
@@ -37,7 +38,7 @@ export interface Position {
   source: Queue | null;
   /** The group time at which the client blocked; null until it is announced to the other nodes. */
   since: number | null;
-  timer: NodeJS.Timeout | undefined;
+  timer: Timeout | undefined;
 }
 
 /** The clients that want items of one type, or for one consumer group, from one key. */
@@ -65,7 +66,7 @@ export class WaitQueues {
   /** The queues in which a client may now get its turn. */
   readonly #changedQueues = new Set<Queue>();
   /** The queues whose items are left to other nodes, each with the timer that ends this. */
-  readonly #yieldTimers = new Map<Queue, NodeJS.Timeout>();
+  readonly #yieldTimers = new Map<Queue, Timeout>();
   #arrivalCount = 0;
   #isServeDue = false;
 

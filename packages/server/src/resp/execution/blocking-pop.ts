@@ -1,4 +1,5 @@
 import type { KvCommand, KvResult } from '@smalti/keyspace';
+import { clearTimeout, performance, setTimeout, type Timeout } from '@smalti/platform-node/internal';
 import type { Call, Render, StopReason } from '../context/command.ts';
 import type { Position, WaitQueues } from '../context/wait-queues.ts';
 import { nullArray, type Protocol } from '../protocol/reply.ts';
@@ -51,7 +52,7 @@ class Waiter {
   readonly #queues: WaitQueues;
   readonly #position: Position;
   readonly #isContended: boolean;
-  #timer: NodeJS.Timeout | undefined;
+  #timer: Timeout | undefined;
   /** True once the client has found nothing. */
   #isBlocked = false;
   /** True after the timeout or a disconnect. The result of the pop in flight is then final. */

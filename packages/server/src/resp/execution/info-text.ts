@@ -1,5 +1,6 @@
 import { totalmem } from 'node:os';
 import { calendarTimeOf, processHeap } from '@smalti/node/internal';
+import { performance } from '@smalti/platform-node/internal';
 import type { ConnectionState } from '../context/connection-state.ts';
 
 /** The Redis version that this server reports. Clients use it to decide which commands to send. */

@@ -1,3 +1,5 @@
+import { performance, setImmediate } from '@smalti/platform-node/internal';
+
 /** How long all time-sliced work together may hold the event loop in one turn, in milliseconds. */
 const SLICE_MS = 4;
 /** How long the reads that are answered directly may take together in one event loop turn, in milliseconds. */
