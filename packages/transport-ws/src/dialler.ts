@@ -3,7 +3,12 @@ import type { Lane, Refusal } from '@smalti/core';
 import { WebSocket } from 'ws';
 import { formatAddress, parseAddress } from './address.ts';
 import type { WsCertificate, WsTlsOptions } from './options.ts';
-import { describeSocketError, mayBeTlsMismatch, PEER_PORT_ADVICE } from './socket-errors.ts';
+import {
+  describeSocketError,
+  isPlaintextReply,
+  mayBeTlsMismatch,
+  PEER_PORT_ADVICE,
+} from './socket-errors.ts';
 import { commonSettings, LANE_PATHS, writeZeroMask } from './ws-settings.ts';
 
 /** The outcome of a dial. Exactly one method is called, once, and never synchronously from `begin`. */
@@ -21,11 +26,20 @@ export interface DiallerDeps {
   readonly lookup: LookupFunction;
 }
 
+/** The reason why a connection attempt has failed. */
+interface Failure {
+  readonly code: Refusal['code'];
+  readonly detail: string;
+  /** True if the peer was reachable, so that retrying with the opposite TLS setting might succeed. */
+  readonly mayDiffer: boolean;
+  /** True if the attempt used TLS, and the peer answered without it. */
+  readonly isPlaintextPeer?: boolean;
+}
+
 /** The outcome of a single connection attempt. */
 interface AttemptEvents {
   connected(ws: WebSocket, socket: Socket): void;
-  /** @param mayDiffer true if the peer was reachable, so that retrying with the opposite TLS setting might succeed. */
-  failed(code: Refusal['code'], detail: string, mayDiffer: boolean): void;
+  failed(failure: Failure): void;
 }
 
 /** Opens outgoing connections. */
@@ -66,22 +80,24 @@ export class Dialler {
       void Promise.resolve().then(() => once(() => events.failed('LINK_LOST', detail)));
       return () => once(() => {});
     }
-    const attempt = (secure: boolean, otherwise: (() => void) | null): void => {
+    const attempt = (secure: boolean, earlier: Failure | null): void => {
       stop = this.#connect(address, `${secure ? 'wss' : 'ws'}${rest}`, {
         connected: (ws, socket) => {
           if (secure) this.#tlsAddresses.add(address);
           else this.#tlsAddresses.delete(address);
           once(() => events.connected(ws, socket));
         },
-        failed: (code, detail, mayDiffer) => {
+        failed: (failure) => {
           if (over) return;
-          if (otherwise === null || !mayDiffer) once(() => events.failed(code, detail));
-          else otherwise();
+          if (this.#followsTls && earlier === null && failure.mayDiffer) return attempt(!secure, failure);
+          // If trying TLS shows that the peer has none, the attempt without TLS has the real cause.
+          const { code, detail } = failure.isPlaintextPeer ? (earlier ?? failure) : failure;
+          once(() => events.failed(code, detail));
         },
       });
     };
     const secure = this.#tls !== undefined || (this.#followsTls && this.#tlsAddresses.has(address));
-    attempt(secure, this.#followsTls ? () => attempt(!secure, null) : null);
+    attempt(secure, null);
     return () => {
       once(() => {});
       stop();
@@ -99,10 +115,10 @@ export class Dialler {
     });
     let socket: Socket | null = null;
     let over = false;
-    const fail = (code: Refusal['code'], detail: string, mayDiffer: boolean): void => {
+    const fail = (failure: Failure): void => {
       if (over) return;
       over = true;
-      events.failed(code, detail, mayDiffer);
+      events.failed(failure);
     };
     ws.on('upgrade', (response) => {
       socket = response.socket;
@@ -112,14 +128,19 @@ export class Dialler {
       over = true;
       events.connected(ws, socket);
     });
-    ws.on('error', (error) => fail(...describeSocketError(error, address), mayBeTlsMismatch(error)));
-    ws.on('close', () =>
-      fail('LINK_LOST', `${address}: the connection was closed before it was established`, true),
-    );
+    ws.on('error', (error) => {
+      const [code, detail] = describeSocketError(error, address);
+      fail({ code, detail, mayDiffer: mayBeTlsMismatch(error), isPlaintextPeer: isPlaintextReply(error) });
+    });
+    ws.on('close', () => {
+      const detail = `${address}: the connection was closed before it was established`;
+      fail({ code: 'LINK_LOST', detail, mayDiffer: true });
+    });
     ws.on('unexpected-response', (_request, response) => {
       const status = response.statusCode ?? 0;
       response.destroy();
-      fail('BAD_HANDSHAKE', `${address} responded with HTTP status ${status}: ${PEER_PORT_ADVICE}`, false);
+      const detail = `${address} responded with HTTP status ${status}: ${PEER_PORT_ADVICE}`;
+      fail({ code: 'BAD_HANDSHAKE', detail, mayDiffer: false });
       ws.terminate();
     });
     return () => {

@@ -12,6 +12,7 @@ import { formatAddress, type HostPort } from './address.ts';
 import { type Admission, formatRemote, type OnRejected } from './admission.ts';
 import { createServer } from './node-http.ts';
 import type { WsCertificate, WsTlsOptions } from './options.ts';
+import { isConnectionLoss, isTlsHello } from './socket-errors.ts';
 import { checkKeyPair, commonSettings, LANE_PATHS } from './ws-settings.ts';
 
 /** The maximum size of an HTTP request's headers, in bytes. */
@@ -63,7 +64,8 @@ export class Listener {
         .end(WRONG_PORT_ADVICE);
     });
     this.#http.on('clientError', (error, socket) => {
-      if ('remoteAddress' in socket)
+      // A peer that follows TLS tries it after any lost connection. A peer that insists on TLS reports the mismatch itself.
+      if ('remoteAddress' in socket && !isConnectionLoss(error) && !isTlsHello(error))
         this.#reportRejected(socket as Socket, `the request is not HTTP (${error.message})`);
       if (socket.writable) socket.end('HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n');
       else socket.destroy();
@@ -136,10 +138,8 @@ export class Listener {
     this.#tls = server;
     server.on('connection', (socket: Socket) => this.#admit(socket));
     server.on('tlsClientError', (error, socket) => {
-      this.#reportRejected(
-        socket,
-        `TLS failed: ${error.message}: check that both use TLS and trust each other`,
-      );
+      const advice = 'check that both use TLS and trust each other';
+      if (!isConnectionLoss(error)) this.#reportRejected(socket, `TLS failed: ${error.message}: ${advice}`);
       socket.destroy();
     });
     return server;

@@ -39,6 +39,23 @@ export function mayBeTlsMismatch(error: Error): boolean {
   return !UNREACHED_CODES.has((error as NodeJS.ErrnoException).code ?? '') && !isRedisReply(error);
 }
 
+/** Returns true if the error shows only that the connection has ended. A restarting proxy causes that, and so does a health check. */
+export function isConnectionLoss({ code }: NodeJS.ErrnoException): boolean {
+  return (
+    code === 'ECONNRESET' || code === 'EPIPE' || code === 'ETIMEDOUT' || code === 'HPE_INVALID_EOF_STATE'
+  );
+}
+
+/** Returns true if a TLS connection was answered with something that is not TLS at all, so that no certificate is at fault. */
+export function isPlaintextReply(error: Error): boolean {
+  return /wrong version number|packet length too long/.test(error.message);
+}
+
+/** Returns true if the HTTP parser has rejected the first record of a TLS handshake. */
+export function isTlsHello({ rawPacket }: Error & { readonly rawPacket?: unknown }): boolean {
+  return rawPacket instanceof Uint8Array && rawPacket[0] === 0x16 && rawPacket[1] === 0x03;
+}
+
 /** Node.js attaches the bytes that its HTTP parser has rejected. */
 function isRedisReply(error: Error & { readonly rawPacket?: unknown }): boolean {
   return /^-[A-Z]+ /.test(String(error.rawPacket));
@@ -54,8 +71,7 @@ export function describeSocketError(error: Error, address: string): [code: Refus
   if (name.startsWith('WS_ERR_')) {
     return ['BAD_MESSAGE', `${address}: invalid WebSocket data: ${error.message}: ${PEER_PORT_ADVICE}`];
   }
-  // OpenSSL reports this for an answer that is not TLS at all, so no certificate is at fault.
-  if (/wrong version number|packet length too long/.test(error.message))
+  if (isPlaintextReply(error))
     return [
       'BAD_HANDSHAKE',
       `${address}: TLS failed, because the port does not speak it: ${PORT_TLS_ADVICE}`,
@@ -64,7 +80,7 @@ export function describeSocketError(error: Error, address: string): [code: Refus
     const advice = 'check that both use TLS, and that each trusts the certificate of the other';
     return ['BAD_HANDSHAKE', `${address}: TLS failed: ${error.message}: ${advice}`];
   }
-  if (name.startsWith('HPE_') || /socket hang up|Sec-WebSocket|Upgrade/i.test(error.message)) {
+  if (name.startsWith('HPE_') || /Sec-WebSocket|Upgrade/i.test(error.message)) {
     return [
       'BAD_HANDSHAKE',
       `${address}: the WebSocket handshake failed (${error.message}): ${PORT_TLS_ADVICE}`,

@@ -1,4 +1,4 @@
-import { EventEmitter } from 'node:events';
+import { EventEmitter, once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { connect as connectTls, createServer as createTlsServer, type TLSSocket } from 'node:tls';
 import { FIRST } from '@smalti/config/certificates';
@@ -151,6 +151,36 @@ describe('a bulk connection', () => {
       detail: expect.stringMatching(/nothing received for \d+ ms/),
     });
   });
+});
+
+describe.each([
+  ['without TLS', { followTls: true }],
+  ['with TLS', { tls: { ...FIRST, ca: FIRST.cert } }],
+])('between nodes %s', (_, options) => {
+  test('a reset of a new connection is blamed on neither the port nor TLS', async () => {
+    const [a, b] = [await Node.start('a', options), await Node.start('b', options)];
+    const relay = await proxy(
+      () => b.port,
+      (number) => (number === 1 ? 'reset' : 'pass'),
+    );
+    a.group.dial(relay.address);
+    await until('a bond', () => a.peers.length === 1 && b.peers.length === 1);
+    expect([a.codes(), b.codes()]).toEqual([['LINK_LOST'], []]);
+  });
+
+  test.each(['resetAndDestroy', 'end'] as const)(
+    'a connection that calls %s early is no refusal',
+    async (end) => {
+      const a = await Node.start('a', options);
+      const socket = connect(a.port, '127.0.0.1').resume();
+      // These are the first bytes of a handshake of either kind.
+      await new Promise((resolve) => socket.write('tls' in options ? '\x16\x03' : 'GET /sm', resolve));
+      await bond(await Node.start('b', options), a);
+      await once(socket[end](), 'close');
+      await bond(await Node.start('c', options), a);
+      expect(a.refusals).toEqual([]);
+    },
+  );
 });
 
 describe('an unauthenticated client', () => {
