@@ -65,6 +65,21 @@ it('an isolated holder loses its lock, cannot write, and does not keep the clock
   await cluster.run(worker);
 });
 
+it.each(['advance', 'an earlier call'])(
+  'a write after %s moves the clock beyond the end of a call that is not awaited',
+  async (before) => {
+    await using cluster = await testCluster();
+    const leader = await cluster.leader();
+    cluster.crash(leader);
+    const users = cluster.nodes[0]?.map('users');
+    const failsAfter = (timeoutMs: number) => users?.get('ada', { timeoutMs }).catch(() => 'failed');
+    const pending = failsAfter(200);
+    await (before === 'advance' ? cluster.advance(50) : failsAfter(50));
+    await users?.set('ada', 1);
+    expect([await pending, await users?.get('ada')]).toEqual(['failed', 1]);
+  },
+);
+
 it('a lock passes between nodes without the clock', async () => {
   await using cluster = await testCluster();
   const tokens = await Promise.all(

@@ -156,6 +156,9 @@ export function testCluster(options: TestClusterOptions = {}): Promise<unknown> 
 /**
  * A cluster on virtual time. The clock moves only during `advance`, `run`, `leader`, `restart` and a node's `close`, and while a read or
  * a write has to wait, as in a failover.
+ *
+ * A call that a timer starts, as after {@link TestCluster.sleep}, does not move the clock itself, so pass
+ * it to `run`.
  */
 export class TestCluster<Node = Smalti> implements AsyncDisposable {
   /** The names of all nodes, running or not. */

@@ -57,8 +57,11 @@ export class VirtualTime {
   readonly #pauses = new WeakMap<SimProcess, Pause>();
   /** The processes that resume once no event is due. Until then, a message in flight could overtake those that the pause holds back. */
   readonly #processesToResume = new Set<SimProcess>();
-  /** True from the moment that the clock starts to move until it stops again. */
-  #isMoving = false;
+  /**
+   * True while the running code was woken by the passage of time. It is false while the clock stands, and at the instant at which a
+   * promise of {@link drive} settles, because the test resumes then.
+   */
+  #isWokenByTime = false;
   #isRunning = false;
   /** The end of the real work that the simulation waits for, or null. */
   #realWork: Promise<unknown> | null = null;
@@ -199,7 +202,7 @@ export class VirtualTime {
   }
 
   /**
-   * Moves the clock until a read or a write settles, unless the call starts while the clock is already moving. Such a call comes from a
+   * Moves the clock until a read or a write settles, unless the passage of time has woken its caller. Such a call comes from a
    * timer, like the renewal of a lock. If it moved the clock too, an isolated node's retries would keep the clock moving forever.
    */
   driveCall<T>(call: Promise<T>, abandoned: Promise<unknown>, process: SimProcess): Promise<T> {
@@ -208,7 +211,7 @@ export class VirtualTime {
     };
     this.pendingCalls += 1;
     Promise.race([call, abandoned]).then(end, end);
-    return this.#isMoving ? call : this.drive(call, abandoned, process);
+    return this.#isWokenByTime ? call : this.drive(call, abandoned, process);
   }
 
   /** Runs work that uses real I/O, after any earlier such work. No event runs meanwhile, so a seed still replays exactly. */
@@ -245,14 +248,14 @@ export class VirtualTime {
         else if (simulation.nextAt <= simulation.now) simulation.step();
         else if (this.#processesToResume.size > 0) this.#endPauses();
         else if (this.#idleCallbacks.length > 0) {
-          if (!this.#isDriven) this.#isMoving = false;
+          this.#isWokenByTime = false;
           for (const resolve of this.#idleCallbacks.splice(0)) resolve();
-        } else if (this.#isDriven && (this.skipper?.step() || simulation.step())) this.#isMoving = true;
+        } else if (this.#isDriven && (this.skipper?.step() || simulation.step())) this.#isWokenByTime = true;
         else return;
       }
     } finally {
       this.#isRunning = false;
-      this.#isMoving = false;
+      this.#isWokenByTime = false;
     }
   }
 
