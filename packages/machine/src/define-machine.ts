@@ -13,8 +13,10 @@ import type {
 } from './types.ts';
 
 /** Declares a sorted map from strings to values of the type `V`, for the `state` of {@link defineMachine} or `defineService`. */
-export function mapOf<V>(): MapDeclaration<V> {
-  return { kind: 'map' };
+export function mapOf<V>(): MapDeclaration<V>;
+export function mapOf(extra?: unknown): MapDeclaration<unknown> & { readonly hasArgument?: true } {
+  // An exception would keep a released machine from starting, so its replicas only warn.
+  return extra === undefined ? { kind: 'map' } : { kind: 'map', hasArgument: true };
 }
 
 /**

@@ -29,6 +29,10 @@ export class Diagnostics implements MachineDiagnostics {
 
   warnTo(logger: Pick<Logger, 'warn'>): void {
     this.#logger = logger;
+    for (const name of this.#handlerTable.mapsWithArguments) {
+      const text = `mapOf ignores its argument for the map ${name}: a map has no options, starts empty, and its rows never expire`;
+      this.warn(`mapOf ${name}`, text);
+    }
   }
 
   checkMaps(): void {

@@ -38,6 +38,8 @@ export interface HandlerTable {
   /** Only a service uses this version. */
   readonly logWritesSince: number;
   readonly maps: readonly string[];
+  /** The maps whose call of `mapOf` had an argument, which has no effect. */
+  readonly mapsWithArguments: readonly string[];
   readonly commands: ReadonlyMap<string, Operation>;
   readonly queries: ReadonlyMap<string, Operation>;
   readonly actions: ReadonlyMap<string, Action>;
@@ -91,9 +93,11 @@ function parseDeclaration(declaration: Declaration, known: typeof MACHINE_OPTION
     throw invalid(
       `logWritesSince is ${logWritesSince}, but must be an integer from 1 to version, which is ${version}`,
     );
+  const mapsWithArguments: string[] = [];
   const maps = parseMembers('state', state).map(([map, declared]) => {
     if (!isOptionsObject(declared) || declared.kind !== 'map')
       throw invalid(`state.${map} must be declared with mapOf(); a map always starts empty`);
+    if (declared.hasArgument) mapsWithArguments.push(map);
     return map;
   });
   const operations = (kind: 'commands' | 'queries', declared: unknown) =>
@@ -110,6 +114,7 @@ function parseDeclaration(declaration: Declaration, known: typeof MACHINE_OPTION
     oldestVersion,
     logWritesSince,
     maps,
+    mapsWithArguments,
     commands: operations('commands', commands),
     queries: operations('queries', queries),
     actions: new Map(

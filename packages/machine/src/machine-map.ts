@@ -1,5 +1,6 @@
 import { isOptionsObject } from '@smalti/core/internal';
 import { binaryToBytes, decodeText, encodeText, fromCharCodes } from './binary-string.ts';
+import { type CheckedMethod, describeExtraArgument, EXTRA_ARGUMENT_ADVICE } from './extra-arguments.ts';
 import { PagedState } from './paged-state.ts';
 import type { Store } from './store.ts';
 import { decodeStored, encodeStored, setOwn } from './value-codec.ts';
@@ -66,7 +67,12 @@ export interface ReadonlyMachineMap<V> extends Iterable<[key: string, value: Imm
   scan(range?: ScanRange): IterableIterator<[key: string, value: Immutable<V>]>;
 }
 
-/** A sorted map in the state of a machine, as a command sees it. A command may write to it while iterating. */
+/**
+ * A sorted map in the state of a machine, as a command sees it. A command may write to it while iterating.
+ *
+ * Its writes take no options, such as `ttlMs` or `prefix`. In a command of a service, an option throws a `TypeError`. Where every replica
+ * runs the command, as with `defineMachine`, the option is ignored, and the node warns of that once.
+ */
 export interface MachineMap<V> extends ReadonlyMachineMap<V> {
   /**
    * Stores a copy of the value.
@@ -115,6 +121,25 @@ export class HandlerScope {
   /** Encodes a value for a map. The error's text is fixed, because a logged command of `defineMachine` may have caught and stored it. */
   encode(value: unknown, _map: string, _key: string): string {
     return encodeStored(value);
+  }
+
+  /** True if replicas never run the handler, so that a new exception cannot make them diverge from those of an older release. */
+  protected get mayRefuse(): boolean {
+    return false;
+  }
+
+  /**
+   * Reports an argument that a method does not take. `call` names the method in the message.
+   * @throws TypeError if the argument changes the meaning of a write, and {@link mayRefuse} is true.
+   */
+  checkExtraArgument(call: string, method: CheckedMethod, extra: unknown, key?: unknown): void {
+    const found = describeExtraArgument(method, extra, key);
+    if (found === null) return;
+    const advice = EXTRA_ARGUMENT_ADVICE[method];
+    if (found.changesWrite && this.mayRefuse)
+      throw new TypeError(`${call} does not take ${found.text}: ${advice}`);
+    const caution = this.mayRefuse ? '' : '. Change a command only in a new version';
+    this.warn(`${call} extra`, `${call} ignores ${found.text}: ${advice}${caution}`);
   }
 
   /** Returns true if the key existed. */
@@ -191,25 +216,27 @@ export class MapReader implements ReadonlyMachineMap<unknown> {
     return this.#read(key) !== undefined;
   }
 
-  get(key: string): unknown {
+  get(key: string, extra?: unknown): unknown {
+    this.checkExtra('get', extra, key);
     const stored = this.#read(key);
     return stored === undefined ? undefined : decodeStored(stored);
   }
 
-  *keys(range?: KeyRange): IterableIterator<string> {
-    for (const [key] of this.#entriesInRange('keys', range)) yield this.#decodeKey(key);
+  *keys(range?: KeyRange, extra?: unknown): IterableIterator<string> {
+    for (const [key] of this.#entriesInRange('keys', range, extra)) yield this.#decodeKey(key);
   }
 
-  *values(range?: KeyRange): IterableIterator<unknown> {
-    for (const [, value] of this.#entriesInRange('values', range)) yield decodeStored(value);
+  *values(range?: KeyRange, extra?: unknown): IterableIterator<unknown> {
+    for (const [, value] of this.#entriesInRange('values', range, extra)) yield decodeStored(value);
   }
 
-  *entries(range?: KeyRange): IterableIterator<[key: string, value: unknown]> {
-    for (const [key, value] of this.#entriesInRange('entries', range))
+  *entries(range?: KeyRange, extra?: unknown): IterableIterator<[key: string, value: unknown]> {
+    for (const [key, value] of this.#entriesInRange('entries', range, extra))
       yield [this.#decodeKey(key), decodeStored(value)];
   }
 
-  scan(range: ScanRange = {}): IterableIterator<[key: string, value: unknown]> {
+  scan(range: ScanRange = {}, extra?: unknown): IterableIterator<[key: string, value: unknown]> {
+    this.checkExtra('scan', extra);
     const mistake = validateScan(range);
     if (mistake !== null) throw new TypeError(`invalid range for ${this.#name}.scan: ${mistake}`);
     return this.#scan(range);
@@ -217,6 +244,10 @@ export class MapReader implements ReadonlyMachineMap<unknown> {
 
   [Symbol.iterator](): IterableIterator<[key: string, value: unknown]> {
     return this.entries();
+  }
+
+  protected checkExtra(method: CheckedMethod, extra: unknown, key?: unknown, name: string = method): void {
+    if (extra !== undefined) this.scope.checkExtraArgument(`${this.#name}.${name}`, method, extra, key);
   }
 
   protected storeKey(key: string): string {
@@ -249,7 +280,8 @@ export class MapReader implements ReadonlyMachineMap<unknown> {
   }
 
   /** A mistake in the range causes only a warning, because logged commands must keep their results. */
-  #entriesInRange(method: string, range: KeyRange = {}): Iterable<[string, string]> {
+  #entriesInRange(method: string, range: KeyRange = {}, extra?: unknown): Iterable<[string, string]> {
+    this.checkExtra('scan', extra, undefined, method);
     const entries = this.#storedEntries(range);
     const ignored = describeIgnoredOptions(range);
     if (ignored !== null) {
@@ -298,21 +330,25 @@ export class MapWriter extends MapReader implements MachineMap<unknown> {
     this.#name = name;
   }
 
-  set(key: string, value: unknown): void {
+  set(key: string, value: unknown, extra?: unknown): void {
+    this.checkExtra('set', extra);
     this.scope.write(this.#copyStoreKey(key), this.scope.encode(value, this.#name, key));
   }
 
-  update(key: string, change: (value: unknown) => unknown): unknown {
+  update(key: string, change: (value: unknown) => unknown, extra?: unknown): unknown {
+    this.checkExtra('update', extra);
     const value = change(this.get(key));
     this.set(key, value);
     return value;
   }
 
-  delete(key: string): boolean {
+  delete(key: string, extra?: unknown): boolean {
+    this.checkExtra('delete', extra, key);
     return this.scope.write(this.#copyStoreKey(key), undefined);
   }
 
-  clear(): void {
+  clear(extra?: unknown): void {
+    this.checkExtra('clear', extra);
     const prefix = this.storeKey('');
     this.scope.clear(prefix, prefix + PREFIX_END);
   }

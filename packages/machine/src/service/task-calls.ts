@@ -165,7 +165,8 @@ export function taskFunctions(
 ): Pick<ServiceContext, 'schedule' | 'cancel'> {
   let count = 0;
   return {
-    schedule(key, delayMs, name, value) {
+    schedule(key, delayMs, name, value, extra?: unknown) {
+      scope.checkExtraArgument('schedule', 'schedule', extra);
       if (repetitions.has(repetitionName(checkKey(key))))
         throw invalid(
           `the task key ${key}`,
@@ -190,7 +191,10 @@ export function taskFunctions(
       scope.checkSize(maxUpdateBytes(task));
       new Tasks(scope).set(task);
     },
-    cancel: (key) => new Tasks(scope).delete(checkKey(key)),
+    cancel(key, extra?: unknown) {
+      scope.checkExtraArgument('cancel', 'cancel', extra, key);
+      return new Tasks(scope).delete(checkKey(key));
+    },
   };
 }
 
