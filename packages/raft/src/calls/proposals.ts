@@ -76,7 +76,10 @@ export class Proposals {
   readonly #beforeAppend: BeforeAppend;
   readonly #replySender: ForwardReplies;
   readonly #rounds: Rounds;
-  /** Rounds that may leave envelopes start alternately with forwarded and own commands, so that neither kind can use up every round. */
+  /**
+   * Rounds that may leave envelopes start alternately with forwarded and own commands, so that neither kind can use up every round. A
+   * kind keeps the first place until a round has taken one of its commands.
+   */
   #isForwardedFirst = false;
   #forwardedBatches: ForwardedBatch[] = [];
   #forwardedBytes = 0;
@@ -205,18 +208,19 @@ export class Proposals {
     const takesNew = round.begin(drafts);
     // Leave half of the capacity for forwarded commands.
     const share = this.#forwardedBatches.length > 0 ? Math.ceil(capacity.entries / 2) : capacity.entries;
-    this.#isForwardedFirst = !round.takesAll && !this.#isForwardedFirst;
-    let slices =
-      takesNew && this.#isForwardedFirst ? this.#takeForwarded(drafts, capacity.entries, round) : [];
+    const isForwardedFirst = !round.takesAll && this.#isForwardedFirst;
+    let slices = takesNew && isForwardedFirst ? this.#takeForwarded(drafts, capacity.entries, round) : [];
     const ownAt = drafts.length;
     let own = takesNew ? this.#takeOwn(drafts, share, capacity.bytes, round) : [];
-    if (takesNew && !this.#isForwardedFirst) slices = this.#takeForwarded(drafts, capacity.entries, round);
+    if (takesNew && !isForwardedFirst) slices = this.#takeForwarded(drafts, capacity.entries, round);
     const offered = drafts.length;
     round.finish(drafts);
     if (drafts.length < offered) {
       own = this.#keepOwn(own, drafts.length - ownAt);
       slices = this.#keepForwarded(slices, drafts.length);
     }
+    const isFirstKindServed = (isForwardedFirst ? slices : own).length > 0;
+    if (/* mark: first-kind-served */ isFirstKindServed) this.#isForwardedFirst = !isForwardedFirst;
     return { drafts, own, ownAt, slices };
   }
 

@@ -367,6 +367,12 @@ export const PROMISES = {
     conditions:
       'The quick call must use another handler, and another client or handle. See [slow calls](services.md#slow-calls).',
   },
+  'members-share-the-leader': {
+    subject: 'Services',
+    text: 'If the leader and a follower both have a backlog of commands, neither starves the other.',
+    conditions:
+      'The leader alternates between its own commands and the forwarded ones, which it takes in order of arrival.',
+  },
   'callers-are-verified': {
     subject: 'Services',
     text: "A client's `caller` comes from its ticket. A client cannot send raw writes in place of a command, or call an internal command, an action, or a name that its ticket does not grant. A ticket holder never gets the text of an exception.",

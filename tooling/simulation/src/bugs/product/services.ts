@@ -91,6 +91,12 @@ export const SERVICE_BUGS: readonly Bug[] = [
       symptom: /^slow-calls-take-turns/,
     },
   }),
+  ...bugsFor(withService(['two-backlogs'], {}), /^members-share-the-leader/, {
+    'every-round-alternates': {
+      what: 'Rounds of slow calls also change whose commands go first, so one member always starts the rounds of quick calls',
+      marks: { 'first-kind-served': 'true' },
+    },
+  }),
   ...bugsFor(withService(['switch', 'leader-change'], { origin: 'rolling switch' }), /^no-unexpected-error/, {
     'switch-comes-early': {
       what: 'An upgraded node uses the forms of a service while other members still run defineMachine',

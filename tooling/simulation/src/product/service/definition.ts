@@ -230,6 +230,8 @@ export function createService({ edition, version }: Code, observer?: HandlerObse
         observer?.spend(cost);
         return at.index;
       },
+      /** This handler differs from `work` only in its name, by which the leader tells quick calls from slow ones. */
+      chore: (_state: State, cost: number) => observer?.spend(cost),
       ping: (_state: State, _input: undefined, { at }: ServiceContext): number => at.index,
       inflate: ({ probes }: State, [key, length]: [string, number]) =>
         void probes.set(key, 'v'.repeat(length)),

@@ -7,6 +7,7 @@ import type { Fault } from '../plan.ts';
 import { apiOf, hasServiceApi, identityOf } from './api.ts';
 import type { Deployment } from './deployment.ts';
 import { runGreedyCaller } from './greedy-caller.ts';
+import { runTwoBacklogs } from './two-backlogs.ts';
 
 /** Only the runs with a service have these faults. */
 export const SERVICE_FAULTS: Readonly<Record<string, Fault>> = {
@@ -69,6 +70,12 @@ export const SERVICE_FAULTS: Readonly<Record<string, Fault>> = {
     solo: 'rough',
     suits: ({ ephemeral }) => ephemeral === 0,
     inject: (cluster) => runGreedyCaller(cluster, true),
+  },
+  /** The leader and a follower each keep more commands waiting than a round can take. */
+  'two-backlogs': {
+    solo: 'rough',
+    suits: ({ durable, ephemeral }) => durable > 1 && ephemeral === 0,
+    inject: runTwoBacklogs,
   },
   /** A paged node fails to read a chunk. Mostly, that happens in a handler on the leader. */
   'unreadable-chunk': {
