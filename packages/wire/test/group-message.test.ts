@@ -251,6 +251,13 @@ describe('group messages', () => {
     `);
   });
 
+  it('report a steady follower in an optional field', () => {
+    const body = { ...EXAMPLES['heartbeat-reply'], steady: true };
+    const hex = '0defbeadde2a150803100c180a200b2806980380d095ffbc31a00301';
+    expect(Buffer.from(encode(0xdeadbeef, body)).toString('hex')).toBe(hex);
+    expect(decodeMessage(Buffer.from(hex, 'hex')).body).toEqual(body);
+  });
+
   it('carry the id of a topic message in two optional fields', () => {
     const messages = [{ topic: 'a', payload: Uint8Array.of(1), origin: 2 ** 48, number: 3 }];
     const body = { ...EXAMPLES['topic-batch'], counts: [], lost: [], messages };

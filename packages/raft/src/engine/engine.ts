@@ -11,6 +11,7 @@ import {
 } from './elections/election.ts';
 import { handleRollback } from './elections/rollback.ts';
 import { checkDiskSpeed, checkEventLoop, timeRound, timeWrite } from './elections/slow-leader.ts';
+import { checkWatch } from './elections/steady-follower.ts';
 import { detectPause, othersStoreBetter, quorumDeadline } from './elections/step-down.ts';
 import { beginTransfer, expireTransfer } from './elections/transfer.ts';
 import { receive } from './inbox.ts';
@@ -118,9 +119,8 @@ export class Engine {
     const core = this.#core;
     if (core.role !== 'leader') {
       const remote = core.reads.remote.values().next().value;
-      return remote === undefined
-        ? core.electionAt
-        : Math.min(core.electionAt, remote + replyTimeoutMs(core));
+      const replyAt = remote === undefined ? Number.POSITIVE_INFINITY : remote + replyTimeoutMs(core);
+      return Math.min(core.electionAt, replyAt, core.slowness.watch?.checkAt ?? Number.POSITIVE_INFINITY);
     }
     const transfer = core.transfer?.until ?? Number.POSITIVE_INFINITY;
     const quorum = quorumDeadline(core, this.#quorumContactAt());
@@ -437,6 +437,7 @@ export class Engine {
     const { now } = core;
     if (core.role !== 'leader') {
       expireReads(core);
+      checkWatch(core);
       if (now >= core.electionAt) campaign(core);
       return;
     }

@@ -79,9 +79,11 @@ export function ballotLifetimeMs({ electionMaxMs }: ElectionTiming): number {
 /**
  * Returns how long a leader waits for its successor, which must store the end of the log and a vote first. That takes up to four
  * writes. If the leader appended entries meanwhile, the successor would depose it, and then lose the election.
+ *
+ * @param stepMs how long the leader's last write took, or the pause from which it has just resumed.
  */
-export function transferLimitMs(timing: ElectionTiming, writeMs: number): number {
-  return Math.min(Math.max(timing.electionMinMs, 4 * writeMs), ballotLifetimeMs(timing));
+export function transferLimitMs(timing: ElectionTiming, stepMs: number): number {
+  return Math.min(Math.max(timing.electionMinMs, 4 * stepMs), ballotLifetimeMs(timing));
 }
 
 /** Returns the longest time for which a paused leader keeps leading after its last contact with a quorum. */
@@ -107,6 +109,16 @@ export function longPauseMs({ electionMinMs }: ElectionTiming): number {
 /** Returns the time within which two long event loop pauses count as related. */
 export function relatedPausesMs({ electionMaxMs }: ElectionTiming): number {
   return 10 * electionMaxMs;
+}
+
+/** Returns the time within which a leader's next long silence must end for its followers to count the silences as recurring. */
+export function recurringSilenceMs({ electionMinMs }: ElectionTiming): number {
+  return 3 * electionMinMs;
+}
+
+/** Returns the delay from which a write or a timer counts as slow. */
+export function slowDelayMs({ electionMinMs }: ElectionTiming): number {
+  return 100 * timingScale(electionMinMs);
 }
 
 /** Returns the time between two samples of a node's progress. */

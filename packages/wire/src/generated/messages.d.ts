@@ -1451,6 +1451,9 @@ export namespace smalti {
                 /** HeartbeatReply clock. */
                 clock: number;
 
+                /** HeartbeatReply steady. */
+                steady: boolean;
+
                 /**
                  * Creates a new HeartbeatReply instance using the specified properties.
                  * @param [properties] Properties to set
@@ -1503,6 +1506,9 @@ export namespace smalti {
 
                     /** HeartbeatReply clock */
                     clock?: (number|null);
+
+                    /** HeartbeatReply steady */
+                    steady?: (boolean|null);
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

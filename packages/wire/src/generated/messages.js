@@ -2117,6 +2117,7 @@ export const smalti = $root.smalti = (() => {
                 HeartbeatReply.prototype.session = 0;
                 HeartbeatReply.prototype.rest = false;
                 HeartbeatReply.prototype.clock = 0;
+                HeartbeatReply.prototype.steady = false;
 
                 HeartbeatReply.create = function(properties) {
                     return new HeartbeatReply(properties);
@@ -2143,6 +2144,8 @@ export const smalti = $root.smalti = (() => {
                         writer.uint32(400).bool(message.rest);
                     if (message.clock != null && $Object.hasOwnProperty.call(message, "clock") && (typeof message.clock === "object" ? message.clock.low || message.clock.high : message.clock !== 0))
                         writer.uint32(408).uint64(message.clock);
+                    if (message.steady != null && $Object.hasOwnProperty.call(message, "steady") && message.steady !== false)
+                        writer.uint32(416).bool(message.steady);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -2237,6 +2240,15 @@ export const smalti = $root.smalti = (() => {
                                     message.clock = value;
                                 else
                                     delete message.clock;
+                                continue;
+                            }
+                        case 52: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.steady = value;
+                                else
+                                    delete message.steady;
                                 continue;
                             }
                         }

@@ -93,6 +93,7 @@ export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: No
         session: raw.session,
         rest: raw.rest || undefined,
         clock: raw.clock || undefined,
+        steady: raw.steady || undefined,
       };
     }
     case 'preVote': {
@@ -620,6 +621,8 @@ export interface HeartbeatReply {
   readonly rest?: boolean | undefined;
   /** The sender's wall clock at sending, in milliseconds since 1970. It is 0 from senders that do not support it. */
   readonly clock?: number | undefined;
+  /** True if the sender has kept running through this leader's latest long silences, so that it would make a better leader. */
+  readonly steady?: boolean | undefined;
 }
 
 /** RequestVote. As a pre-vote, it only asks whether the receiver would grant its vote, and changes no state (Thesis §9.6). */

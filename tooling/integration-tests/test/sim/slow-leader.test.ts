@@ -119,3 +119,51 @@ describe('a leader with a slow event loop', () => {
     expect(troubleOf(await cluster.untilLeader())).toContain('probably overloaded');
   });
 });
+
+describe('a leader that is paused for a whole election timeout at a time', () => {
+  const hasChosen = (member: CounterMember) => troubleOf(member)?.startsWith('chose') === true;
+
+  it.each([1_000.1, 1_020, 1_300])('transfers leadership if it is paused every %d ms', async (everyMs) => {
+    const { cluster, sim, leader, client, elections, block } = await busyCluster();
+    // The followers take longer to store an entry than the leader runs between two pauses.
+    for (const follower of cluster.others(leader)) slowDown(follower, 30);
+    block(() => leader, 1_000, everyMs);
+    await sim.runFor(7_000);
+    expect([elections(), client.failures, hasChosen(leader)]).toEqual([1, 0, true]);
+  });
+
+  it.each([
+    ['together with it', () => [1_000, 1_020]],
+    ['at other times', (i: number) => [1_000, 1_020 + 7 * i]],
+    ['for shorter times', (i: number) => (i === 0 ? [1_000, 1_020] : [450, 470])],
+  ])('chooses no successor if its followers are paused %s', async (_, pausesOf) => {
+    const { cluster, sim, leader, followers, block } = await busyCluster();
+    for (const [i, member] of [leader, ...followers].entries())
+      block(() => member, ...(pausesOf(i) as [number, number]));
+    const { term } = leader.group.status();
+    for (let second = 0; second < 30 && leader.group.status().term === term; second++) {
+      await sim.runFor(1_000);
+      expect(cluster.running.filter(hasChosen)).toEqual([]);
+    }
+    expect(troubleOf(leader)).toContain('staying leader');
+  });
+
+  it('stays through pauses that are far apart', async () => {
+    const { sim, leader, elections, block } = await busyCluster();
+    block(() => leader, 1_000, 4_000);
+    await sim.runFor(16_000);
+    expect(elections()).toBe(0);
+  });
+
+  it('says nothing about other voters if it is the only one', async () => {
+    const cluster = await counterCluster({ size: 1 }).ready();
+    const leader = await cluster.untilLeader();
+    for (let i = 0; i < 5; i++) {
+      leader.sim.process.pause();
+      await cluster.sim.runFor(1_000);
+      leader.sim.process.resume();
+      await cluster.sim.complete(leader.group.execute(1));
+    }
+    expect(troubleOf(leader)).toBeNull();
+  });
+});

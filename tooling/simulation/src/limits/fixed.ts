@@ -94,6 +94,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/time-jumps',
     'raft/timing',
     'raft/slow-leader',
+    'raft/steady-follower',
     'raft/marker-policy:MIN_LOG_SHARE',
     'raft/policy-runner:STABLE_INTERVAL_FACTOR',
     'raft/step-down',

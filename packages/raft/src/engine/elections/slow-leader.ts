@@ -1,10 +1,10 @@
 import type { Index, MemberKey } from '@smalti/core';
 import { memberId } from '@smalti/core/internal';
 import { type Core, emitLogLine } from '../state/core.ts';
-import { hasQuorum } from '../state/quorum.ts';
-import { newDiskWindow, newLoopWindow } from '../state/substates.ts';
-import { longPauseMs, relatedPausesMs, timingScale } from '../timing.ts';
-import { beginTransfer, isResponsive } from './transfer.ts';
+import { hasQuorum, votersOf } from '../state/quorum.ts';
+import { type LongPause, newDiskWindow, newLoopWindow } from '../state/substates.ts';
+import { longPauseMs, relatedPausesMs, slowDelayMs, timingScale } from '../timing.ts';
+import { beginTransfer, isResponsive, recentPause } from './transfer.ts';
 
 /*
  * A leader whose disk or event loop is persistently slow delays every write, so it transfers leadership. It measures itself and
@@ -15,8 +15,6 @@ import { beginTransfer, isResponsive } from './transfer.ts';
  * event loop until its loop has once been healthy while leading, or until it has led for a long time.
  */
 
-/** A write or a heartbeat counts as slow if it is delayed by at least this much. The value applies with the default election timeout. */
-const SLOW_MS = 100;
 /** The shortest windows over which the disk and the event loop are judged. */
 const DISK_WINDOW_MS = 5_000;
 const LOOP_WINDOW_MS = 10_000;
@@ -79,7 +77,7 @@ export function checkDiskSpeed(core: Core): void {
   const { write } = slowness;
   if (write === null || core.disk.durable < write.index) return;
   slowness.write = null;
-  const slowMs = scaleToTimeout(core, SLOW_MS);
+  const slowMs = slowDelayMs(core.options);
   const tookMs = now - write.at;
   if (tookMs >= slowMs) slowness.disk ??= newDiskWindow(write.at);
   const window = slowness.disk;
@@ -108,7 +106,7 @@ export function checkDiskSpeed(core: Core): void {
 /** Times the round of heartbeats that was just sent. */
 export function timeRound(core: Core, lateMs: number): void {
   const { loop } = core.slowness;
-  const isLate = lateMs >= scaleToTimeout(core, SLOW_MS);
+  const isLate = lateMs >= slowDelayMs(core.options);
   loop.rounds += 1;
   if (isLate) loop.lateRounds += 1;
   loop.round = { number: core.round, at: core.now, isLate };
@@ -137,7 +135,7 @@ export function timeHeartbeatReply(
 export function checkEventLoop(core: Core, lateMs: number): void {
   const { slowness, now } = core;
   const window = slowness.loop;
-  if (lateMs >= scaleToTimeout(core, SLOW_MS)) {
+  if (lateMs >= slowDelayMs(core.options)) {
     window.lateHeartbeats += 1;
     window.blockedMs += lateMs;
   }
@@ -161,7 +159,7 @@ function responsiveFollowers(core: Core): ReadonlySet<MemberKey> {
   const { replyDelays, rounds, lateRounds } = core.slowness.loop;
   const responsive = new Set<MemberKey>();
   for (const [key, delays] of replyDelays) {
-    const limit = Math.min(...delays.map(({ ms }) => ms)) + scaleToTimeout(core, SLOW_MS) / 2;
+    const limit = Math.min(...delays.map(({ ms }) => ms)) + slowDelayMs(core.options) / 2;
     const prompt = delays.filter(({ ms }) => ms <= limit);
     if (prompt.length < Math.max(MIN_SLOW_SAMPLES, MIN_FAST_SHARE * rounds)) continue;
     if (prompt.filter(({ isRoundLate }) => isRoundLate).length >= MIN_FAST_SHARE * lateRounds)
@@ -177,12 +175,27 @@ function responsiveFollowers(core: Core): ReadonlySet<MemberKey> {
 function checkRepeatedPause(core: Core, lateMs: number): void {
   const { slowness, options, now } = core;
   if (lateMs < longPauseMs(options)) return;
-  const again = now < slowness.pausedAt + relatedPausesMs(options);
-  slowness.pausedAt = now;
+  const again = slowness.pause !== null && now < slowness.pause.endedAt + relatedPausesMs(options);
+  slowness.pause = { endedAt: now, ms: lateMs, steady: new Set() };
   if (!again) return;
-  const reason = `event loop was blocked repeatedly, last for ${Math.round(lateMs)} ms`;
   const responsive = [...core.peers.keys()].filter((key) => isResponsive(core, key));
-  transferToFaster(core, reason, new Set(responsive), isNewSuccessor(core));
+  transferToFaster(core, describePauses(slowness.pause), new Set(responsive), isNewSuccessor(core));
+}
+
+/**
+ * Records that a follower has kept running through this leader's pauses. After a pause of a whole election timeout, no follower counts as
+ * responsive, so only these reports show that another node would do better.
+ */
+export function noteSteadyFollower(core: Core, from: MemberKey): void {
+  const pause = recentPause(core);
+  if (pause === null || pause.steady.has(from)) return;
+  pause.steady.add(from);
+  if (hasQuorum(core.log.configuration, (key) => pause.steady.has(key)))
+    transferToFaster(core, describePauses(pause), pause.steady, isNewSuccessor(core));
+}
+
+function describePauses({ ms }: LongPause): string {
+  return `event loop was blocked repeatedly, last for ${Math.round(ms)} ms`;
 }
 
 function isNewSuccessor({ slowness: { successor }, term, now }: Core): boolean {
@@ -199,7 +212,8 @@ function isNewSuccessor({ slowness: { successor }, term, now }: Core): boolean {
  */
 function transferToFaster(core: Core, reason: string, fast: ReadonlySet<MemberKey>, mayBeLoad = false): void {
   const { slowness, transfer, now } = core;
-  if (transfer !== null) return;
+  const isSoleVoter = votersOf(core.log.configuration).every((key) => key === core.options.self);
+  if (transfer !== null || isSoleVoter) return;
   const isFast = (key: MemberKey): boolean => fast.has(key);
   const until = now + scaleToTimeout(core, COOLDOWN_MS);
   let obstacle: string | null;

@@ -3,6 +3,7 @@ import { keyOf } from '@smalti/core/internal';
 import { matchesKeyOrId } from '../membership/membership.ts';
 import { endLease } from '../reads/lease.ts';
 import { type Core, emitLogLine, isSelfVoter, send } from '../state/core.ts';
+import type { LongPause } from '../state/substates.ts';
 import { transferLimitMs } from '../timing.ts';
 
 /*
@@ -20,6 +21,11 @@ export function isResponsive(core: Core, key: MemberKey): boolean {
 /** Returns true if the member is responsive and not stalled. */
 export function isHealthy(core: Core, key: MemberKey): boolean {
   return isResponsive(core, key) && !core.stalled.has(key);
+}
+
+/** Returns the long pause from which this leader has resumed within the minimum election timeout, or null. */
+export function recentPause({ slowness: { pause }, options, now }: Core): LongPause | null {
+  return pause !== null && now < pause.endedAt + options.electionMinMs ? pause : null;
 }
 
 /** A stalled voter may succeed only a stalled leader, which may have to become a follower in order to repair its state. */
@@ -75,7 +81,8 @@ export function beginTransfer(
       ? 'no other voter is up to date enough to lead'
       : `${to} is unreachable or too far behind`;
   }
-  const until = core.now + transferLimitMs(core.options, core.disk.lastWriteMs);
+  const stepMs = Math.max(core.disk.lastWriteMs, recentPause(core)?.ms ?? 0);
+  const until = core.now + transferLimitMs(core.options, stepMs);
   core.transfer = { to: best, until, isTimeoutNowSent: false };
   emitLogLine(core, 'info', `transferring leadership to ${best}`);
   advanceTransfer(core);

@@ -1,6 +1,7 @@
 import { type Cursor, type Index, type MemberKey, sameCursor, type Term } from '@smalti/core';
 import { recordLeaderLogEnd } from '../elections/doubt.ts';
 import { becomeFollower } from '../elections/election.ts';
+import { isSteady, judgeSilence } from '../elections/steady-follower.ts';
 import type { TermTable } from '../log/term-table.ts';
 import type { Append, CatchUp, Heartbeat } from '../messages.ts';
 import { assertMajorityKeptData, stageEntries, stageTruncation } from '../persistence.ts';
@@ -19,6 +20,7 @@ function acceptLeader(core: Core, from: MemberKey, term: Term, logEnd: Index): v
     other === null || other === from,
     `there are two leaders in term ${term}, ${other} and ${from}`,
   );
+  if (core.leader === from) judgeSilence(core, term);
   becomeFollower(core, term, from);
   core.leaderContactAt = core.now;
   resetElectionTimer(core);
@@ -165,6 +167,7 @@ export function handleHeartbeat(core: Core, from: MemberKey, message: Heartbeat)
     received: core.verified,
     session: core.session?.ticket ?? 0,
     ...(quiesces ? { rest: quiesces } : {}),
+    ...(isSteady(core) ? { steady: true } : {}),
   });
 }
 

@@ -1,6 +1,6 @@
 import { type Cursor, type Entry, type Index, invariant, type MemberKey } from '@smalti/core';
 import { keyOf, memberId } from '@smalti/core/internal';
-import { timeAck, timeHeartbeatReply } from '../elections/slow-leader.ts';
+import { noteSteadyFollower, timeAck, timeHeartbeatReply } from '../elections/slow-leader.ts';
 import { advanceTransfer } from '../elections/transfer.ts';
 import type { Append, AppendReply, Heartbeat, HeartbeatReply } from '../messages.ts';
 import { beginRound, confirmRounds, freshnessFor } from '../reads/freshness.ts';
@@ -340,6 +340,7 @@ export function handleHeartbeatReply(core: Core, from: MemberKey, message: Heart
     confirmReads(core);
   }
   noteMatch(core, from, progress, message.match);
+  if (message.steady === true) noteSteadyFollower(core, from);
   if (message.rest === true && progress.hasKeepalives) beginQuiescence(core, from, progress);
   const { pendingHeartbeat } = progress;
   if (pendingHeartbeat === null || message.round < pendingHeartbeat.round) {

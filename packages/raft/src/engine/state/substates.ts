@@ -185,6 +185,25 @@ export function newLoopWindow(since: number): LoopWindow {
   };
 }
 
+/** A pause that has delayed a leader's heartbeats by at least half an election timeout. */
+export interface LongPause {
+  readonly endedAt: number;
+  readonly ms: number;
+  /** The followers that have reported since then that they kept running. */
+  readonly steady: Set<MemberKey>;
+}
+
+/** A follower's measurement of its own event loop since the end of its leader's latest long silence. */
+export interface SilenceWatch {
+  readonly term: Term;
+  /** When the next timer is due. Its delay shows a blocked event loop. */
+  checkAt: number;
+  readonly endsAt: number;
+  blockedMs: number;
+  /** The number of earlier silences in a row through which this node has kept running. */
+  readonly steadySilences: number;
+}
+
 /** The measurements by which a leader detects that it is slow: see `slow-leader.ts`. */
 export interface Slowness {
   /** The write that is being timed, identified by the index of its last entry. */
@@ -193,8 +212,10 @@ export interface Slowness {
   readonly ackMs: Map<MemberKey, number>;
   disk: DiskWindow | null;
   loop: LoopWindow;
-  /** When a heartbeat was last late by half an election timeout. */
-  pausedAt: number;
+  /** The latest long pause of this node as a leader, or null. */
+  pause: LongPause | null;
+  /** Set while this node, as a follower, watches its own event loop because its leader was silent. */
+  watch: SilenceWatch | null;
   /**
    * Set if this node became the leader of `term` by a leadership transfer. Cleared once the node's event loop has been healthy for a
    * measurement window.
@@ -213,7 +234,8 @@ export function newSlowness(now: number): Slowness {
     ackMs: new Map(),
     disk: null,
     loop: newLoopWindow(now),
-    pausedAt: never,
+    pause: null,
+    watch: null,
     successor: null,
     cooldownUntil: never,
     finding: null,

@@ -26,7 +26,8 @@ export async function runTwoBacklogs(cluster: Cluster): Promise<boolean> {
   const done = new Map([leader, follower].map((node) => [node, 0]));
   let total = 0;
   const keepCalling = (node: TestNode, { name, costMs }: (typeof BACKLOGS)[number]) => {
-    const handle = (node.process?.api as ServiceApi).group.handle();
+    const api = node.process?.api as ServiceApi;
+    const handle = api.group.handle();
     const command = service.command(name, costMs / deployment.timeLimitMs);
     const loop = async (): Promise<void> => {
       while (total < MEASURED_CALLS) {
