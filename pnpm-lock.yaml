@@ -1722,6 +1722,9 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
+      '@types/react':
+        specifier: 'catalog:'
+        version: 19.3.4
       create-smalti-plugin:
         specifier: workspace:^
         version: link:../../packages/create-smalti-plugin

@@ -265,3 +265,12 @@ export const VERSION_7_CALLS: readonly object[] = [
   { op: 'openbatch', name: 'a', keepMs: 60_000 },
   { ...LINKED_PUT, op: 'putstrict', batch: BATCH },
 ];
+
+/** The field that release 0.7.0 added to requests. */
+export const LIVE_STORE_REQUESTS: readonly object[] = [{ id: 1, observe: hex('05'), keepOpen: true }];
+
+/** The fields that release 0.7.0 added to a node's frames. */
+export const LIVE_STORE_FRAMES: readonly object[] = [
+  { failure: { ...FAILURE, isOpen: true } },
+  { welcome: { version: 1, cluster: 'c', maxCommandBytes: 7, expiresInMs: 0.5, principal: '["","ada"]' } },
+].map((body) => ({ replies: [{ id: 1, ...body }], applied: 10, time: 1.5, online: true, caughtUp: [] }));

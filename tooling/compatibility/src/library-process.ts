@@ -7,6 +7,7 @@ import type { Api as Api3 } from '../released/0.3.0/library/member.ts';
 import type { Api as Api4 } from '../released/0.4.0/library/member.ts';
 import type { Api as Api5 } from '../released/0.5.0/library/member.ts';
 import type { Api as Api6 } from '../released/0.6.0/library/member.ts';
+import type { Api as Api7 } from '../released/0.7.0/library/member.ts';
 import { findRelease, RELEASES, type Release, recordedFile, releasedPackage } from './released.ts';
 
 type Functions = Readonly<Record<string, (...args: never[]) => unknown>>;
@@ -39,6 +40,7 @@ export const LIBRARY_0_3 = libraryProgram<Api3>('0.3.0');
 export const LIBRARY_0_4 = libraryProgram<Api4>('0.4.0');
 export const LIBRARY_0_5 = libraryProgram<Api5>('0.5.0');
 export const LIBRARY_0_6 = libraryProgram<Api6>('0.6.0');
+export const LIBRARY_0_7 = libraryProgram<Api7>('0.7.0');
 
 interface Reply {
   readonly id: number;

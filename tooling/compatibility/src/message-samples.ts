@@ -108,10 +108,10 @@ export const HANDSHAKES: readonly object[] = [
   { kind: 'refuse', code: 'WRONG_CLUSTER', detail: 'another cluster', quiet: true },
 ];
 
-/** The handshake of a node whose group has checkpoint format 2, and so demands protocol 4. */
-export const PROTOCOL_4_HANDSHAKE: object = {
-  ...HANDSHAKES[0],
-  identity: { ...IDENTITY, protocol: { min: 4, max: 4 } },
+/** The handshakes of nodes that demand protocol 4 for checkpoint format 2, or protocol 5 for archive layout 2, by release. */
+export const LATER_HANDSHAKES: Readonly<Record<string, object>> = {
+  '0.6.0': { ...HANDSHAKES[0], identity: { ...IDENTITY, protocol: { min: 4, max: 4 } } },
+  '0.7.0': { ...HANDSHAKES[0], identity: { ...IDENTITY, protocol: { min: 5, max: 5 } } },
 };
 
 /** The messages and fields that protocol 2 added, in the form that `encodeMessage` takes. */
@@ -214,7 +214,7 @@ export const COMPRESSION_MESSAGES: readonly object[] = [
   { type: 'sync-receipt', id: 0xffff_ffff },
 ];
 
-/** The optional fields that later releases added to the messages of protocol 3, by release. Protocol 4 has the same messages. */
+/** The optional fields that later releases added to the messages of protocol 3, by release. Protocols 4 and 5 have the same messages. */
 export const LATER_FIELDS: Readonly<Record<string, readonly object[]>> = {
   '0.5.0': [
     {
@@ -249,6 +249,19 @@ export const LATER_FIELDS: Readonly<Record<string, readonly object[]>> = {
       convertTo,
       requested: 799,
     })),
+  ],
+  '0.7.0': [
+    { type: 'member-request', id: 3, changes: [], force: false, transfer: true, to: 'n2', mayWait: true },
+    {
+      type: 'vote-reply',
+      term: 4,
+      granted: true,
+      doubtful: false,
+      appendedIndex: 803,
+      appendedTerm: 3,
+      appendedTime: 1_700_000_000_003,
+    },
+    { type: 'forward', term: 4, id: 5, envelopes: [hex('09')], barriers: true },
   ],
 };
 

@@ -6,6 +6,8 @@ import type * as Keyspace from '@smalti/keyspace';
 import {
   CALLS,
   jobEndingCommands,
+  LIVE_STORE_FRAMES,
+  LIVE_STORE_REQUESTS,
   NAMES,
   NODE_FRAMES,
   REQUESTS,
@@ -131,9 +133,13 @@ export async function recordCalls(release: Release, source: string): Promise<voi
       '0.4.0': VERSION_5_FRAMES,
       '0.5.0': VERSION_6_FRAMES,
       '0.6.0': VERSION_7_FRAMES,
+      '0.7.0': LIVE_STORE_FRAMES,
     }).flat(),
   ];
-  const requests = [...REQUESTS, ...addedUpTo(release, { '0.6.0': VERSION_7_REQUESTS }).flat()];
+  const requests = [
+    ...REQUESTS,
+    ...addedUpTo(release, { '0.6.0': VERSION_7_REQUESTS, '0.7.0': LIVE_STORE_REQUESTS }).flat(),
+  ];
   const samples = JSON.stringify([{ requests }, nodeFrames]).toLowerCase();
   for (const [, field = ''] of proto.matchAll(/(\w+) = \d+;/g))
     assert.ok(

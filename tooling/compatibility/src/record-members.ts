@@ -6,9 +6,11 @@ import { freePort, until } from '@smalti/integration-tests/processes';
 import type { Stored } from '../released/0.3.0/library/stored.ts';
 import type { StoredNotes } from '../released/0.6.0/library/service.ts';
 import { LIBRARY_0_3, LIBRARY_0_5, LIBRARY_0_6, LibraryProcess } from './library-process.ts';
+import { type ChoresFacts, recordChores } from './record-chores.ts';
 import { TOKEN } from './recorded-group.ts';
 import {
   hasClient,
+  hasDumps,
   hasVersion6,
   hasVersion7,
   pack,
@@ -28,6 +30,7 @@ export interface MemberFacts {
   readonly service?: readonly StoredNotes[];
   /** How the release answered an operator of that service. */
   readonly serviceSurface?: Observation;
+  readonly chores?: ChoresFacts;
 }
 
 /** Archives the data directories of sole members: `bank` runs a defined machine, `sqlite` keeps its log in SQLite, and `paged` uses paging. */
@@ -51,6 +54,7 @@ export async function recordMembers(release: Release): Promise<void> {
     bank: { checkpoint: receipt, log: await bank.call('storeAccounts', 'log') },
     sqlite: [stored, await sqlite.call('store', 'log')],
     ...(hasVersion7(release) && (await recordService(release, scratch, folder))),
+    ...(hasDumps(release) && { chores: await recordChores(release, scratch, folder) }),
   };
   await Promise.all([bank.kill(), sqlite.kill()]);
   if (hasVersion6(release)) {

@@ -7,10 +7,10 @@ import {
   GROUP_MESSAGES,
   HANDSHAKES,
   LATER_FIELDS,
+  LATER_HANDSHAKES,
   PLAIN_SYNC_TEXT,
   PROTOCOL_2_MESSAGES,
   PROTOCOL_3_MESSAGES,
-  PROTOCOL_4_HANDSHAKE,
 } from './message-samples.ts';
 import { addedUpTo, hasVersion5, isAtLeast, type Release, recordJson } from './released.ts';
 
@@ -73,10 +73,7 @@ export async function recordMessages(release: Release, source: string): Promise<
         (message) => encodeMessage(CLUSTER_CRC, message),
       ),
     }),
-    handshake: keep(
-      [...HANDSHAKES, ...addedUpTo(release, { '0.6.0': PROTOCOL_4_HANDSHAKE })],
-      encodeHandshake,
-    ),
+    handshake: keep([...HANDSHAKES, ...addedUpTo(release, LATER_HANDSHAKES)], encodeHandshake),
   };
   recordJson(release, 'messages', kept);
 }

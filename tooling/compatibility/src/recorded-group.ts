@@ -80,7 +80,9 @@ function configurationOf(release: Release, directory: string): object {
     limits: { ...third.limits, ticketSharePercent: 50 },
   };
   if (!isAtLeast(release, '0.6.0')) return fourth;
-  return { ...fourth, 'client-query-timeout': '3s', 'require-checked-input': true };
+  const sixth = { ...fourth, 'client-query-timeout': '3s', 'require-checked-input': true };
+  if (!isAtLeast(release, '0.7.0')) return sixth;
+  return { ...sixth, 'archive-layout': '2', 'action-drain-timeout': '3s' };
 }
 
 /**

@@ -1,4 +1,4 @@
-import { globSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
+import { globSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type Release, recordedFile, unpack } from './released.ts';
 
@@ -12,9 +12,17 @@ const LIBRARIES = ['protobufjs', 'ws'];
 export function unpackPackages(release: Release, to: string): readonly string[] {
   mkdirSync(to);
   unpack(recordedFile(release, 'packages.tar.gz'), to);
-  return globSync('@smalti/*', { cwd: to })
+  const folders = globSync('@smalti/*', { cwd: to })
     .sort()
     .map((name) => join(to, name));
+  for (const folder of folders) removeSourceCondition(join(folder, 'package.json'));
+  return folders;
+}
+
+/** The recorded packages have no sources, to which a test that runs without a build would resolve them. */
+function removeSourceCondition(manifest: string): void {
+  const without = (key: string, value: unknown) => (key === '@smalti/source' ? undefined : value);
+  writeFileSync(manifest, JSON.stringify(JSON.parse(readFileSync(manifest, 'utf8'), without)));
 }
 
 /**

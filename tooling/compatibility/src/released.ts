@@ -19,6 +19,7 @@ export const RELEASES: readonly Release[] = [
   { version: '0.4.0', commit: 'c188d4c8' },
   { version: '0.5.0', commit: '5a7bcd49' },
   { version: '0.6.0', commit: 'f59b1e4b' },
+  { version: '0.7.0', commit: '269cd7f4' },
 ];
 
 /** The releases for tests that are slow and differ little between releases: the last one, or all with `SMALTI_THOROUGH`. */
@@ -61,6 +62,11 @@ export function hasVersion6(release: Release): boolean {
 /** Returns whether the release has machine version 7, services and checkpoint format 2. */
 export function hasVersion7(release: Release): boolean {
   return isAtLeast(release, '0.6.0');
+}
+
+/** Returns whether the release has archive layout 2, dumps, and held and repeating tasks. */
+export function hasDumps(release: Release): boolean {
+  return isAtLeast(release, '0.7.0');
 }
 
 /** Returns the values of `table` that were added in `release` or earlier. Each key is the version that added its value. */

@@ -20,6 +20,7 @@ import { readFacts, WAIT_TIMEOUT_MS } from '../../src/recorded-group.ts';
 import {
   findRelease,
   hasClient,
+  hasDumps,
   RELEASES,
   recordedFile,
   releasedProgram,
@@ -31,7 +32,9 @@ import { run } from '../../src/surface/run.ts';
 /** The pause before and after the moment that follows each write. */
 const WRITE_PAUSE_MS = 250;
 
-it.each(RELEASES.filter(hasClient))('the archive of $version is read as 0.6.0 reads it', async (release) => {
+const WITH_LAYOUT_1 = RELEASES.filter((release) => hasClient(release) && !hasDumps(release));
+
+it.each(WITH_LAYOUT_1)('the archive of $version is read as 0.6.0 reads it', async (release) => {
   using scratch = scratchFolder();
   unpack(recordedFile(release, 'data.tar.gz'), scratch.path);
   const { point } = readFacts(release);
@@ -48,6 +51,32 @@ it.each(RELEASES.filter(hasClient))('the archive of $version is read as 0.6.0 re
     expect(JSON.parse(today.out)).toMatchObject(expected);
   }
 });
+
+it.each(RELEASES.filter(hasDumps))(
+  'the archives of $version are read as that release reads them',
+  async (release) => {
+    using scratch = scratchFolder();
+    for (const name of ['data.tar.gz', 'members.tar.gz']) unpack(recordedFile(release, name), scratch.path);
+    const verifyAlike = async (archive: string, ...flags: string[]) => {
+      const words = ['verify', join(scratch.path, archive), '--json', ...flags];
+      const [then, today] = [
+        await run(releasedProgram(release, scratch.path), words),
+        await run(PROGRAM, words),
+      ];
+      expect([then.code, today.code], then.error + today.error).toEqual([0, 0]);
+      expect(JSON.parse(today.out)).toMatchObject(JSON.parse(then.out));
+      return JSON.parse(today.out);
+    };
+    const time = new Date(readFacts(release).point?.time ?? 0).toISOString();
+    for (const flags of [[], ['--list'], ['--to', time]]) await verifyAlike('archive', ...flags);
+
+    const listed: { cluster: string; history: string }[] = await verifyAlike('forked-archive', '--list');
+    const clusters = new Map(listed.map(({ history, cluster }) => [history, cluster]));
+    expect(clusters.size).toBe(3);
+    for (const [history, cluster] of clusters)
+      await verifyAlike('forked-archive', '--cluster', cluster, '--history', history);
+  },
+);
 
 /** Writes one new key after another, through any node. */
 class Writer implements AsyncDisposable {

@@ -11,6 +11,7 @@ import {
   LIBRARY_0_4,
   LIBRARY_0_5,
   LIBRARY_0_6,
+  LIBRARY_0_7,
   LibraryProcess,
 } from '../../src/library-process.ts';
 import {
@@ -135,6 +136,7 @@ it.each([
   ['0.4.0', LIBRARY_0_4.today.path],
   ['0.5.0', LIBRARY_0_5.today.path],
   ['0.6.0', LIBRARY_0_6.today.path],
+  ['0.7.0', LIBRARY_0_7.today.path],
 ])("a test written against smalti/testing of %s passes on today's", async (_, path) => {
   await using program = new LibraryProcess<{ simulate(): void }>({ path });
   await expect(program.call('simulate')).resolves.toBeUndefined();

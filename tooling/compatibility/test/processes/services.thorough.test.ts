@@ -1,11 +1,12 @@
 import { join } from 'node:path';
 import { freePort, PROGRAM, until } from '@smalti/integration-tests/processes';
 import { describe, expect, it } from 'vitest';
-import { LIBRARY_0_6, LibraryProcess } from '../../src/library-process.ts';
+import { LIBRARY_0_6, LIBRARY_0_7, LibraryProcess } from '../../src/library-process.ts';
 import type { MemberFacts } from '../../src/record-members.ts';
 import { WAIT_TIMEOUT_MS } from '../../src/recorded-group.ts';
 import {
   findRelease,
+  hasDumps,
   hasVersion7,
   RELEASES,
   recordedFile,
@@ -72,3 +73,30 @@ describe.each(RELEASES.filter(hasVersion7))('a service of $version', (release) =
     await expect.poll(() => old.call('checkpointFormat'), { timeout: WAIT_TIMEOUT_MS }).toBe(2);
   });
 });
+
+it.each(RELEASES.filter(hasDumps))(
+  "a node of $version and today's keep each other's holds and repeating tasks, and serve each other's live stores",
+  async (release) => {
+    using scratch = scratchFolder();
+    await using old = new LibraryProcess(LIBRARY_0_7.on(release, scratch.path));
+    await using today = new LibraryProcess(LIBRARY_0_7.today);
+    const sides = [
+      { name: 'old', node: old, other: today, listen: await freeAddress(), http: await freeAddress() },
+      { name: 'today', node: today, other: old, listen: await freeAddress(), http: await freeAddress() },
+    ];
+    const shared = { peers: sides.map(({ listen }) => listen), key: 'k'.repeat(32) };
+    await Promise.all(
+      sides.map(({ name, node, listen, http }) =>
+        node.call('open', { ...shared, listen, http, data: join(scratch.path, name) }),
+      ),
+    );
+    for (const { name, node, other, http } of sides) {
+      await until(`${name} leads`, () => node.call('lead'), WAIT_TIMEOUT_MS);
+      const chores = await other.call('store', name);
+      await other.call('callService', http, `client of ${name}`);
+      await node.call('checkpoint');
+      await until(`${name} follows`, () => other.call('lead'), WAIT_TIMEOUT_MS);
+      await expect(node.call('check', chores)).resolves.toBeUndefined();
+    }
+  },
+);

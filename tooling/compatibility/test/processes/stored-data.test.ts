@@ -25,9 +25,11 @@ import {
   LIBRARY_0_4,
   LIBRARY_0_5,
   LIBRARY_0_6,
+  LIBRARY_0_7,
   LibraryProcess,
 } from '../../src/library-process.ts';
 import { awaitCallback } from '../../src/log-content.ts';
+import type { ChoresFacts } from '../../src/record-chores.ts';
 import type { MemberFacts } from '../../src/record-members.ts';
 import {
   DATA_AGE_MS,
@@ -38,6 +40,7 @@ import {
 } from '../../src/recorded-group.ts';
 import {
   hasClient,
+  hasDumps,
   hasLibrary,
   hasVersion5,
   hasVersion6,
@@ -55,6 +58,8 @@ import { clockShiftOption } from '../../src/shifted-clock.ts';
 import { observeResponse } from '../../src/surface/http.ts';
 import { findRemoved } from '../../src/surface/observation.ts';
 import { observeService, observeSurface } from '../../src/surface/observe.ts';
+import { observeOperators } from '../../src/surface/operators.ts';
+import { run } from '../../src/surface/run.ts';
 import { deliberateChanges } from '../deliberate-changes.ts';
 
 const realNow = Date.now;
@@ -372,6 +377,62 @@ it.each(SAMPLED_RELEASES.filter(hasVersion7))(
     expect(found.filter((line) => !deliberateChanges('surface').includes(line))).toEqual([]);
   },
 );
+
+describe.each(SAMPLED_RELEASES.filter(hasDumps))('held and repeating tasks of $version', (release) => {
+  let scratch: ReturnType<typeof scratchFolder>;
+  let facts: ChoresFacts;
+  const at = (name: string): string => join(scratch.path, name);
+  const smalti = async (...words: string[]): Promise<string> => {
+    const { code, out, error } = await run(PROGRAM, words);
+    expect(code, error).toBe(0);
+    return out;
+  };
+
+  beforeAll(() => {
+    travelTo(release);
+    scratch = scratchFolder();
+    unpack(recordedFile(release, 'members.tar.gz'), scratch.path);
+    facts = JSON.parse(recordedJson(release, 'facts', 'members')).chores;
+  });
+
+  afterAll(() => scratch[Symbol.dispose]());
+
+  it('are in its data directory', async () => {
+    await using member = new LibraryProcess(LIBRARY_0_7.today);
+    await member.call('open', { data: at('chores') });
+    await expect(member.call('check', facts.log)).resolves.toBeUndefined();
+  });
+
+  it.runIf(THOROUGH).each([
+    ['chores.backup', 'checkpoint'],
+    ['chores.jsonl', 'checkpoint'],
+    ['chores-archive', 'log'],
+  ] as const)('are restored from %s', async (name, place) => {
+    const [data, config] = [at(`from-${name}`), join(LIBRARY_0_7.today.path, '..', 'service.ts')];
+    await smalti('restore', at(name), '--data', data, '--config', config);
+    await using member = new LibraryProcess(LIBRARY_0_7.today);
+    await member.call('open', { data });
+    await expect(member.call('check', facts[place])).resolves.toBeUndefined();
+  });
+
+  it('are dumped as the release dumped them', async () => {
+    const [header = '', ...rows] = readFileSync(at('chores.jsonl'), 'utf8').split('\n');
+    const [newHeader = '', ...newRows] = (await smalti('dump', '-', '--from', at('chores.backup'))).split(
+      '\n',
+    );
+    // A backup file does not record the lead.
+    expect(JSON.parse(newHeader)).toMatchObject({ ...JSON.parse(header), leadMs: null });
+    expect(newRows).toEqual(rows);
+  });
+
+  it.runIf(THOROUGH)('are shown to operators as the release showed them', async () => {
+    const found = findRemoved(
+      facts.surface,
+      await observeOperators(LIBRARY_0_7.today, PROGRAM, scratch.path),
+    );
+    expect(found.filter((line) => !deliberateChanges('surface').includes(line))).toEqual([]);
+  });
+});
 
 it.runIf(THOROUGH).each(RELEASES)(
   'a cluster is recovered from one data directory of $version',
