@@ -1,4 +1,8 @@
+import { existsSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
 import { hostOf, showCommand, splitAddress } from '@smalti/node/internal';
+import { type Layout, START_BASE_PORT, START_DATA_DIR } from '../local-cluster/layout.ts';
+import { createdLayout } from '../local-cluster/marker.ts';
 import type { ConfiguredSettings } from '../settings/new-node-flags.ts';
 
 /** A node whose directory was created, and that has yet to be started. */
@@ -27,8 +31,37 @@ const HTTP_PORT_OFFSET = 1_000;
 const FIRST_UNPRIVILEGED_PORT = 1_024;
 const DEFAULT_PORT = 9_001;
 
-/** Returns instructions for starting the new cluster: with the flags that its nodes had, or with complete commands. */
+/** Returns instructions for starting the new cluster. */
 export function startInstructions(node: CreatedNode): string {
+  const layout = createdLayout(dirname(node.data));
+  return layout !== null && belongsTo(layout, node)
+    ? localInstructions(node, layout)
+    : nodeInstructions(node);
+}
+
+/** Returns true if `smalti start` would run the node with the id, the key and the network that it was created with. */
+function belongsTo(layout: Layout, { id, data, keyFile, network, usual }: CreatedNode): boolean {
+  return (
+    layout.nodes.some((node) => node.id === id && resolve(node.data) === resolve(data)) &&
+    resolve(layout.keyFile) === resolve(keyFile) &&
+    network === (usual?.network ?? 'smalti')
+  );
+}
+
+/** `smalti start` adopts the new cluster only if no other node has data. */
+function localInstructions({ id, config }: CreatedNode, { directory, basePort, nodes }: Layout): string {
+  const words = ['smalti', 'start'];
+  if (resolve(directory) !== resolve(START_DATA_DIR)) words.push('--data', directory);
+  if (basePort !== START_BASE_PORT) words.push('--base-port', String(basePort));
+  if (config !== undefined) words.push('--config', config);
+  const others = nodes.filter((node) => node.id !== id && existsSync(node.data)).map(({ data }) => data);
+  const first =
+    others.length === 0 ? '' : `first stop the old cluster, and move or delete ${others.join(', ')}\n`;
+  return `${first}start the new cluster with this command, and add its usual flags:\n  ${showCommand(words)}\n`;
+}
+
+/** The nodes can start with the flags that they had, or with complete commands. */
+function nodeInstructions(node: CreatedNode): string {
   const { id, data, cluster, network, keyFile, listen, address, config, usual = {} } = node;
   const isHostPort = hostOf(listen) !== '';
   const port = isHostPort ? splitAddress(listen).port : DEFAULT_PORT;

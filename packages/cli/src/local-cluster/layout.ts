@@ -20,6 +20,7 @@ export interface NodeLayout {
 /** The paths and nodes of a group that `smalti start` runs. */
 export interface Layout {
   readonly directory: string;
+  readonly basePort: number;
   readonly marker: string;
   readonly keyFile: string;
   /** The file with the token for the admin API. */
@@ -40,6 +41,7 @@ export const FileName = Object.freeze({
 export function createLayout(data: string, nodes: number, basePort: number): Layout {
   return {
     directory: data,
+    basePort,
     marker: join(data, FileName.marker),
     keyFile: join(data, FileName.key),
     tokenFile: join(data, FileName.token),

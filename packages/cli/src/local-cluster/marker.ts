@@ -4,7 +4,14 @@ import { join } from 'node:path';
 import { SmaltiError } from '@smalti/core';
 import { listDirectory, VERSION } from '@smalti/node/internal';
 import { retryFileCall } from '@smalti/platform-node';
-import { createLayout, FileName, type NodeLayout, START_BASE_PORT, START_DATA_DIR } from './layout.ts';
+import {
+  createLayout,
+  FileName,
+  type Layout,
+  type NodeLayout,
+  START_BASE_PORT,
+  START_DATA_DIR,
+} from './layout.ts';
 
 /** Marks a directory as created by `start`, and records what it contains. */
 export interface Marker {
@@ -104,16 +111,21 @@ function unreadableError(directory: string, cause: unknown): SmaltiError {
   return new SmaltiError('STORAGE_ACCESS', `--data ${directory}: ${what}`, { cause, details: { directory } });
 }
 
-/** Returns the nodes that `smalti start` has created in this folder, if any. */
-export function createdNodes(data = START_DATA_DIR): readonly Pick<NodeLayout, 'id' | 'http'>[] {
+/** Returns the layout that `smalti start` has created in this folder, or null if there is none. */
+export function createdLayout(data: string): Layout | null {
   try {
     const made = JSON.parse(readFileSync(`${data}/${FileName.marker}`, 'utf8')) as Record<string, unknown>;
     const { nodes, basePort = START_BASE_PORT } = made;
     const areNumbers = Number.isInteger(nodes) && Number.isInteger(basePort);
-    return areNumbers ? createLayout(data, Number(nodes), Number(basePort)).nodes : [];
+    return areNumbers ? createLayout(data, Number(nodes), Number(basePort)) : null;
   } catch {
     // Ignore an invalid marker file (the file in which `smalti start` records its nodes). `smalti start` reports the problem, and other
     // commands can still contact other nodes.
-    return [];
+    return null;
   }
+}
+
+/** Returns the nodes that `smalti start` has created in this folder, if any. */
+export function createdNodes(data = START_DATA_DIR): readonly Pick<NodeLayout, 'id' | 'http'>[] {
+  return createdLayout(data)?.nodes ?? [];
 }

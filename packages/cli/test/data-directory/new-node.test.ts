@@ -1,9 +1,11 @@
 import { chownSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { showCommand } from '@smalti/node/internal';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { forNodeUser } from '../../src/data-directory/file-ownership.ts';
 import { startInstructions } from '../../src/data-directory/start-instructions.ts';
+import { writeMarker } from '../../src/local-cluster/marker.ts';
 import { restoreSettings } from '../../src/settings/backup-settings.ts';
 import { newNodeFlags } from '../../src/settings/new-node-flags.ts';
 
@@ -55,6 +57,38 @@ describe('the printed commands', () => {
     expect(text).toContain(`change the setting cluster of all nodes from ${'c3'.repeat(16)} to new`);
     expect(text).toMatch(/--join .*--config ITS_CONFIG/);
   });
+});
+
+describe('the printed command for a directory of smalti start', () => {
+  async function printed(changed: object = {}, basePort = 7_000): Promise<string> {
+    await writeMarker(dir, { nodes: 3, cluster: null, basePort });
+    const flags = { ...FLAGS, data: join(dir, 'n1'), 'key-file': join(dir, 'group.key'), ...changed };
+    const settings = restoreSettings('a.backup', await newNodeFlags('a.backup', flags, {}));
+    return startInstructions({ ...settings, cluster: 'new' });
+  }
+
+  it('is smalti start', async () => {
+    const command = showCommand(['smalti', 'start', '--data', dir]);
+    expect(await printed()).toBe(
+      `start the new cluster with this command, and add its usual flags:\n  ${command}\n`,
+    );
+  });
+
+  it('keeps the ports and the config file', async () => {
+    const config = join(dir, 'node.json');
+    writeFileSync(config, '{}');
+    expect(await printed({ config }, 4_000)).toMatch(/--base-port 4000 --config .*node\.json/);
+  });
+
+  it('comes after the directories that the old cluster has left', async () => {
+    for (const id of ['n1', 'n3']) mkdirSync(join(dir, id));
+    expect(await printed()).toContain(`move or delete ${join(dir, 'n3')}\n`);
+  });
+
+  it.each([{ id: 'n2' }, { 'key-file': 'other.key' }, { network: 'shop' }])(
+    'is smalti node if smalti start could not run a node with %o',
+    async (changed) => expect(await printed(changed)).toContain('smalti node --join'),
+  );
 });
 
 describe.runIf(process.getuid?.() === 0)('a directory that root fills', () => {
