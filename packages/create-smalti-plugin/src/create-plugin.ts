@@ -56,6 +56,8 @@ function buildManifest(kind: PluginKind, name: string): object {
       '.': { types: './dist/index.d.ts', default: './dist/index.js' },
       './package.json': './package.json',
     },
+    // TypeScript ignores `exports` under `moduleResolution: node10`.
+    types: './dist/index.d.ts',
     files: ['dist'],
     engines: { node: '>=22.13' },
     scripts: { test: 'node --test "test/*.test.ts"', build: 'tsc', prepack: 'tsc' },

@@ -30,6 +30,7 @@ it.each(oneIn(4, kinds))('creates a %s that passes its suite', async (kind) => {
   const manifest = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
   const core = expect.stringMatching(/^\^0\.1\.\d+$/);
   expect(manifest).toMatchObject({ name: `@me/my-${kind}`, peerDependencies: { '@smalti/core': core } });
+  expect(manifest.types).toBe(manifest.exports['.'].types);
   expect(readFileSync(join(folder, 'src', 'index.ts'), 'utf8')).toContain(`'@me/my-${kind}'`);
   expect(readFileSync(join(folder, 'README.md'), 'utf8')).toContain(`# @me/my-${kind}\n`);
 });

@@ -26,7 +26,7 @@ import {
 } from '@smalti/repo-checks';
 import { buildSync } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { stagePackages } from '../src/release/stage.ts';
+import { publicManifest, stagePackages } from '../src/release/stage.ts';
 import { bundleApp, installInto } from '../src/runtimes/bundles.ts';
 import { root } from '../src/turbo.ts';
 
@@ -174,6 +174,35 @@ describe('with the settings of tsc --init', { timeout: 180_000 }, () => {
     );
     expect(compile('alone.ts')).toBe('');
   });
+});
+
+it('has types for every entry point of every package under node10', { timeout: 180_000 }, async () => {
+  const legacy = join(home, 'node10');
+  const repository = readRepository();
+  installInto(legacy);
+  await installSeparately(legacy);
+  for (const name of ['@smalti', 'create-smalti-plugin'])
+    symlinkSync(join(legacy, PNPM_STORE, name), join(legacy, 'node_modules', name), 'junction');
+  installLibraries('packages/smalti', legacy);
+  const entries = publishedPackages(repository).flatMap((each) => {
+    const { name, exports = {} } = publicManifest(repository, each);
+    return Object.keys(exports as object).flatMap((entry) =>
+      entry.endsWith('.json') ? [] : name + entry.slice(1),
+    );
+  });
+  const imports = entries.map(
+    (entry, i) => `import * as m${i} from '${entry}';\n// @ts-expect-error\nm${i}.missing;`,
+  );
+  const uses =
+    "import { openSmalti } from 'smalti';\nexport const map = openSmalti().then((node) => node.map('a'));";
+  writeFileSync(join(legacy, 'all.ts'), [...imports, uses].join('\n'));
+  // TypeScript 7 has no node10, which is the default of TypeScript 5 for CommonJS. The site's TypeScript 6 still has it.
+  const tsc = join(root, 'tooling/docs-site/node_modules/typescript/bin/tsc');
+  const options =
+    '--module commonjs --moduleResolution node10 --ignoreDeprecations 6.0 --target es2023 --types node';
+  const args = [tsc, ...options.split(' '), '--noEmit', '--declaration', '--skipLibCheck', 'all.ts'];
+  const { stdout, stderr } = spawnSync(process.execPath, args, { cwd: legacy, encoding: 'utf8' });
+  expect(stdout + stderr).toBe('');
 });
 
 it('compiles and runs the composed cluster of the guide', async () => {

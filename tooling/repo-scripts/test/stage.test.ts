@@ -28,6 +28,18 @@ it('smalti is published with the entry points and dependencies of the bundle', (
   );
 });
 
+it('the root package.json names the same declarations for node10 as the published smalti', () => {
+  const { types, typesVersions } = manifestOf('smalti') ?? expect.fail();
+  expect([repository.root.types, repository.root.typesVersions]).toEqual([types, typesVersions]);
+});
+
+it('packages name their declarations for node10, which ignores exports', () => {
+  expect(manifestOf('@smalti/core')).toMatchObject({
+    types: './dist/index.d.ts',
+    typesVersions: { '*': { errors: ['./dist/errors/index.d.ts'] } },
+  });
+});
+
 it('raft brings its own core, and a plugin accepts an older one', () => {
   expect(manifestOf('@smalti/raft')?.dependencies?.['@smalti/core']).toBe(
     manifestOf('@smalti/core')?.version,

@@ -85,8 +85,30 @@ export function publicManifest(
   const own = Object.entries(manifest).filter(([field]) => !DEV_ONLY_FIELDS.includes(field));
   return {
     ...Object.fromEntries([...own, ...resolved]),
+    ...typesWithoutExports(manifest),
     files: [...filesOf(each), 'docs', 'CHANGELOG.md'],
     ...urlFields(root, each.folder),
+  };
+}
+
+/** The conditions of an entry point, as far as they lead to its declarations. */
+interface TypedEntry {
+  readonly types?: string;
+  readonly import?: TypedEntry;
+}
+
+/** Returns the fields by which TypeScript finds the declarations under `moduleResolution: node10`, which ignores `exports`. */
+function typesWithoutExports({ exports = {} }: Manifest): object {
+  const typed = Object.entries(exports as Record<string, TypedEntry>).flatMap(([entry, target]) => {
+    const { types } = target.import ?? target;
+    return types === undefined ? [] : [{ entry, types }];
+  });
+  const subpaths = typed
+    .filter(({ entry }) => entry !== '.')
+    .map(({ entry, types }) => [entry.slice(2), [types]]);
+  return {
+    types: typed.find(({ entry }) => entry === '.')?.types,
+    typesVersions: subpaths.length === 0 ? undefined : { '*': Object.fromEntries(subpaths) },
   };
 }
 
