@@ -24,7 +24,8 @@ const callCodec = {
 /**
  * A client of a service from `defineService` knows only the service's type. You therefore cannot enumerate the functions of `commands` and
  * `queries`, and it is the nodes that check the name and the input of each call. These objects have no function for a handler named `then`
- * or `toJSON`.
+ * or `toJSON`. They have one for every other name, so [in NestJS](docs/reference/client.md#nestjs), provide the client
+ * instead of these objects.
  */
 export class ServiceClient<Commands, Queries> extends MachineClient<MachineQuery, MachineQuery, unknown> {
   /** Each function sends its command like {@link execute}. Internal commands are left out, because the nodes deny them. */

@@ -153,6 +153,22 @@ describe('connectService', () => {
     ]);
   });
 
+  it('can be a provider of NestJS, and still calls a command that is named like a lifecycle hook', async () => {
+    const hooks = [
+      'onModuleInit',
+      'onApplicationBootstrap',
+      'onModuleDestroy',
+      'beforeApplicationShutdown',
+      'onApplicationShutdown',
+    ];
+    const machine = defineService({ name, state: {}, commands: { onModuleInit: () => 'called' } });
+    const client = await closedLater(
+      connectService<typeof machine>((await serve(machine)).url, { password }),
+    );
+    expect(hooks.filter((hook) => Reflect.get(client, hook) !== undefined)).toEqual([]);
+    expect(await client.commands.onModuleInit()).toBe('called');
+  });
+
   it('names the right function if the nodes run something else', async () => {
     await expect(connectService((await serve(former)).url, { password })).rejects.toThrow(
       'use connectSmalti',
