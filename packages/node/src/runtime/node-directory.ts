@@ -1,6 +1,7 @@
 import type { Logger } from '@smalti/core';
 import type { JoinOptions, Platform } from '@smalti/raft';
 import { refuseAbandoned } from '../data-directory/abandoned-marker.ts';
+import { buildOutputWarning } from '../data-directory/build-output.ts';
 import { checkDirectory } from '../data-directory/create.ts';
 import { DiskMeter } from '../data-directory/disk-meter.ts';
 import { LastStartRecord } from '../data-directory/last-start.ts';
@@ -53,8 +54,9 @@ export class NodeDirectory {
 
   /** Runs once the directory is locked against other processes. Returns the join options that follow from how it was last used. */
   async claim({ clock, logger }: Platform): Promise<ClaimedJoinOptions> {
-    const { data, id, listen, resp, http, peers, join, discover } = this.#settings;
-    await refuseAbandoned(data, settingName(this.#settings, 'data'));
+    const { data, id, listen, resp, http, peers, join, discover, ephemeral } = this.#settings;
+    const dataName = settingName(this.#settings, 'data');
+    await refuseAbandoned(data, dataName);
     if (listen === '') await storeId(data, id);
     const { machine, plugins } = this.#node;
     const hasPort = listen !== '' || resp !== null || http !== null;
@@ -68,6 +70,8 @@ export class NodeDirectory {
     );
     const restored = await RestoreMarker.open(data, logger);
     if (restored !== null) this.#closers.push(() => restored.close());
+    const warning = ephemeral ? null : await buildOutputWarning(data, dataName);
+    if (warning !== null) logger.warn(warning);
     return {
       // No peer can reach a node without a peer port, so waiting for peers would protect nothing.
       leadAloneAtOnce: isOriginal || listen === '',
