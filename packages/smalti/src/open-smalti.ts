@@ -95,7 +95,8 @@ const SHARED_INSTANCES = Symbol.for('smalti.shared');
  * and the other options are ignored. Use it in a module that a development server evaluates again on each change. Once the instance has
  * been closed, or has failed to open, the next call opens a new one.
  *
- * The instance keeps the handlers with which it was opened. A call with another `machine` logs a warning that a restart is needed.
+ * The instance keeps the handlers with which it was opened. A call with a new copy of its `machine` logs a warning that an edit needs a
+ * restart, except if `NODE_ENV` is `production`. A call with a machine of another name always logs a warning.
  * @example
  * ```ts
  * import { sharedSmalti } from 'smalti';
@@ -130,8 +131,18 @@ function warnOfIgnoredMachine(opened: OpenedMember, { machine, logger }: Partial
   opened.ignored ??= new WeakSet();
   if (opened.ignored.has(subject)) return;
   opened.ignored.add(subject);
-  toLogger(logger).warn(
-    'sharedSmalti was called with another machine, but the open instance keeps its old handlers: if you have edited them, restart the process',
-    {},
+  const warning = ignoredMachineWarning(opened.machine, machine);
+  if (warning !== null) toLogger(logger).warn(warning, {});
+}
+
+function ignoredMachineWarning(running: MemberOptions['machine'], ignored: unknown): string | null {
+  const [runningName, ignoredName] = [running, ignored].map((machine) =>
+    isMachineDefinition(machine) ? machine.signature : Boolean(machine),
   );
+  if (runningName !== ignoredName)
+    return 'sharedSmalti was called with another machine than the open instance runs, and ignores it: pass the same machine in every call, or give each machine its own data directory';
+  // A production server reloads no code, but each of its bundles evaluates its own copy of a module. The handlers' source cannot tell a
+  // copy from an edit: bundles are minified differently, and an edit may be in a function that a handler calls.
+  if (process.env.NODE_ENV === 'production') return null;
+  return 'sharedSmalti was called with another machine, but the open instance keeps its old handlers: if you have edited them, restart the process';
 }

@@ -2,7 +2,7 @@ import { cpSync, existsSync, globSync, mkdtempSync, rmSync, statSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freeAddresses } from '@smalti/config/free-port';
-import { afterAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { defineService, openSmalti, type Smalti, sharedSmalti } from '../src/index.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'smalti-without-port-'));
@@ -146,6 +146,30 @@ describe('sharedSmalti', () => {
       Array(2).fill(expect.stringContaining('restart the process')),
     );
     expect(await member.commands.greet()).toBe('first');
+  });
+
+  it('accepts the copy of a machine from another bundle in production', async () => {
+    vi.stubEnv('NODE_ENV', 'production');
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const warn = vi.fn();
+    const machine = defineService({ name: 'test/shared', state: {}, commands: { greet: () => 'hello' } });
+    const minified = defineService({ name: 'test/shared', state: {}, commands: { greet: (_) => 'hello' } });
+    await using member = await sharedSmalti({ machine, logger });
+    expect(await sharedSmalti({ machine: minified, logger: { warn } })).toBe(member);
+    expect(warn).not.toHaveBeenCalled();
+  });
+
+  it.each([
+    ['another service', { machine: defineService({ name: 'test/other', state: {}, commands: { a() {} } }) }],
+    ['the keyspace', {}],
+  ])('warns in production, without advising a restart, if the instance runs %s', async (_, first) => {
+    vi.stubEnv('NODE_ENV', 'production');
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const warn = vi.fn();
+    const machine = defineService({ name: 'test/shared', state: {}, commands: { a() {} } });
+    await using _instance = await sharedSmalti({ ...first, logger });
+    await sharedSmalti({ machine, logger: { warn } });
+    expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringMatching(/its own data directory$/)]);
   });
 
   it('opens again after a failure', async () => {
