@@ -1,3 +1,5 @@
 import { testsWith } from '@smalti/config/vitest';
 
-export default testsWith({ mocking: ['test/data-directory/create.test.ts'] });
+export default testsWith({
+  mocking: ['test/data-directory/create.test.ts', 'test/data-directory/removed-marker.test.ts'],
+});

@@ -74,6 +74,7 @@ export { askForWorkers, type ClusterWorkers, workerCountsOf } from './peer-queri
 export type { Plugins } from './plugins/kinds.ts';
 export { NodePlugins, type PluginStatus } from './plugins/node-plugins.ts';
 export { broadcastEvents } from './runtime/broadcast-events.ts';
+export { startWhenDirectoryIsFree } from './runtime/directory-wait.ts';
 export { KvNode, type NodeEvents } from './runtime/kv-node.ts';
 export { NO_KEY, PORTLESS_ID, PORTLESS_KEY } from './runtime/no-peer-port.ts';
 export type { NodeDeps } from './runtime/node-deps.ts';

@@ -1,4 +1,5 @@
 // These exports exist for Smalti's own packages, and may change in any release.
+export { findLiveHolder } from './disk/directory-lock.ts';
 export { type Heap, processHeap } from './heap.ts';
 export {
   clearImmediate,

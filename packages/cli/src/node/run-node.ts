@@ -10,8 +10,9 @@ import {
   type ProcessSettings,
   paceCollector,
   processHeap,
+  startWhenDirectoryIsFree,
 } from '@smalti/node/internal';
-import { adaptLogger } from '@smalti/platform-node';
+import { adaptLogger, nodeClock } from '@smalti/platform-node';
 import { DEFAULT_ACTION_DRAIN_MS } from '@smalti/raft/internal';
 import { pino } from 'pino';
 import { sendToParent } from '../local-cluster/ipc-messages.ts';
@@ -68,13 +69,16 @@ export async function runNodeProcess(
       online: (each, online) => reportOnline(each, logger, online),
       reading: (done, all) => reporter.report({ what: 'reading the log', unit: 'bytes', done, all }),
     };
-    const started = KvNode.start(
-      { ...settings, keyComments: keys.comments ?? [] },
-      keys.keys,
-      logger,
-      events,
-      signals.stopping,
-      deps,
+    const signal = signals.stopping;
+    const started = startWhenDirectoryIsFree(settings, { clock: nodeClock, logger, signal }, () =>
+      KvNode.start(
+        { ...settings, keyComments: keys.comments ?? [] },
+        keys.keys,
+        logger,
+        events,
+        signal,
+        deps,
+      ),
     );
     node = await Promise.race([started, signals.stop.then(stopDeadline)]);
   } catch (error) {

@@ -212,7 +212,8 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorDescription>> = {
   STORAGE_LOCKED: {
     about: 'storage',
     meaning: 'Another process is using the data directory. The message gives its pid and host.',
-    advice: 'Stop that process. It may be running in another container with the same volume.',
+    advice:
+      'Stop that process. It may be running in another container with the same volume. To wait for it instead, set `directoryTimeoutMs` or `--directory-timeout`.',
   },
   STORAGE_FOREIGN: {
     about: 'storage',

@@ -1,4 +1,5 @@
-import { type Clock, type Logger, onAbort, SmaltiError } from '@smalti/core';
+import { type Clock, type Logger, SmaltiError } from '@smalti/core';
+import { pause } from './pause.ts';
 
 /** How often work is retried on a full disk. */
 const RETRY_DELAY_MS = 1_000;
@@ -22,23 +23,9 @@ export async function retryWhileFull<T>(
       if (!(error instanceof SmaltiError) || error.code !== 'STORAGE_FULL') throw error;
       if (tries === 0)
         logger.warn(`startup is waiting for free disk space: ${error.message}`, { code: error.code });
-      await waitForRetry(clock, signal);
+      await pause(RETRY_DELAY_MS, clock, signal);
       const text = `startup was aborted while waiting for free disk space: ${error.message}`;
       if (signal?.aborted) throw new SmaltiError('ABORTED', text);
     }
   }
-}
-
-/** Waits for the next retry, or until the signal aborts. */
-function waitForRetry(clock: Pick<Clock, 'setTimer'>, signal: AbortSignal | undefined): Promise<void> {
-  return new Promise((resolve) => {
-    const timer = clock.setTimer(RETRY_DELAY_MS, () => {
-      unsubscribe();
-      resolve();
-    });
-    const unsubscribe = onAbort([signal], () => {
-      timer.cancel();
-      resolve();
-    });
-  });
 }

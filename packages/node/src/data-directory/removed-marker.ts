@@ -34,6 +34,8 @@ export async function renewIfRemoved(data: string): Promise<string | null> {
   if ((await readClusterId(data)) === null) return readClusterId(aside);
   const release = await lockDirectory(data, NODE_LOCK, 'a node');
   try {
+    // Another process may have emptied the directory before this one got the lock.
+    if ((await readClusterId(data)) === null) return await readClusterId(aside);
     const names = (await listDirectory(data)).filter((name) => !KEPT_NAMES.has(name));
     await rm(aside, { recursive: true, force: true });
     await mkdir(aside, { mode: 0o700 });

@@ -5,8 +5,10 @@ import { defaultIdIn, storedId } from '../data-directory/owner.ts';
 import { StartWatch } from '../data-directory/start-watch.ts';
 import type { CallsTo } from '../gateway/typed-calls.ts';
 import { type AnyGroup, type GroupOf, isKeyspace } from '../machine/node-machine.ts';
+import { startWhenDirectoryIsFree } from '../runtime/directory-wait.ts';
 import { KvNode } from '../runtime/kv-node.ts';
 import type { NodeDeps } from '../runtime/node-deps.ts';
+import type { MemberSettings } from '../settings/settings.ts';
 import { UsageError } from '../settings/usage-error.ts';
 import type { MemberOptions } from './generated/options.ts';
 import { memberSettings, parseKeys } from './member-options.ts';
@@ -48,11 +50,12 @@ async function startMember<Machine extends AnyStateMachine>(
   const quiet = new StartLogger();
   const logger = toLogger(options?.logger, quiet);
   const clock = deps.ports === undefined ? nodeClock : null;
-  const [id, owner] =
-    typeof data === 'string'
-      ? await new StartWatch(data, clock, logger).during(Promise.all([storedId(data), defaultIdIn(data)]))
-      : [];
-  const settings = memberSettings(options, id, owner);
+  const readSettings = async (): Promise<MemberSettings> => {
+    if (typeof data !== 'string') return memberSettings(options);
+    const ids = Promise.all([storedId(data), defaultIdIn(data)]);
+    return memberSettings(options, ...(await new StartWatch(data, clock, logger).during(ids)));
+  };
+  let settings = await readSettings();
   const { keys, comments = [], doubt } = parseKeys(options);
   const { signal, meter, tracer } = options;
   if (doubt !== null) logger.warn(doubt);
@@ -65,10 +68,16 @@ async function startMember<Machine extends AnyStateMachine>(
       if (isKeyspace(machine)) machine.keepRecentChanges();
     },
   };
-  const member = (await KvNode.start({ ...settings, keyComments: comments }, keys, logger, events, abort, {
-    ...deps,
-    withoutMetrics: !(settings.listen || settings.resp || settings.http || meter),
-  })) as Member<Machine>;
+  const start = async (hasWaited: boolean): Promise<KvNode<Machine>> => {
+    // The previous holder of the directory may have stored an id meanwhile.
+    if (hasWaited) settings = await readSettings();
+    return await KvNode.start({ ...settings, keyComments: comments }, keys, logger, events, abort, {
+      ...deps,
+      withoutMetrics: !(settings.listen || settings.resp || settings.http || meter),
+    });
+  };
+  const waitDeps = { clock: nodeClock, logger, signal: abort };
+  const member = (await startWhenDirectoryIsFree(settings, waitDeps, start)) as Member<Machine>;
   try {
     member.reportTo(telemetry);
     if (settings.listen === '') await checkAlone(member.group, settings.id, abort);

@@ -556,6 +556,13 @@ export const SETTINGS = {
     defaultText: '4000',
     help: 'How long the leader of a service waits for its running actions before it stops or transfers leadership, such as 20s. A supervisor should wait five seconds longer than this before it kills the process.',
   },
+  directoryTimeoutMs: {
+    flag: 'directory-timeout',
+    option: 'directoryTimeoutMs',
+    type: valueType(checks.duration(0, DAY_MS), 'ms', 'number | string'),
+    defaultText: '0',
+    help: 'How long the start waits for another process to release the data directory, such as 1m. Set it if a process manager starts the new process before it stops the old one.',
+  },
   timing: {
     fileKey: 'timing',
     option: 'timing',

@@ -103,7 +103,7 @@ export interface NodeSettings extends MemberSettings {
 /** The settings of `smalti node`. A node with a custom machine has no Redis address. */
 export type ProcessSettings = Omit<NodeSettings, 'resp'> &
   Pick<MemberSettings, 'resp'> &
-  Pick<AllSettings, 'actionDrainTimeoutMs'>;
+  Pick<AllSettings, 'actionDrainTimeoutMs' | 'directoryTimeoutMs'>;
 
 /** The validated settings of `smalti start`, which runs a cluster on this machine. */
 export interface StartSettings {

@@ -70,6 +70,22 @@ export async function findHolder(folder: string, name: string): Promise<LockHold
   return host === undefined || host === hostname() ? null : { name: note, isSeen: false };
 }
 
+/**
+ * Returns the holder of the lock `name` only if its socket proves that it is running. Null means that the lock is free, that its holder is in
+ * another container, or that the check has failed. Like {@link findHolder}, the call does not try to acquire the lock.
+ */
+export async function findLiveHolder(
+  folder: string,
+  name: string,
+): Promise<{ readonly name: string; readonly isThisProcess: boolean } | null> {
+  const isHeld = await stat(folder, { bigint: true })
+    .then((found) => isSocketHeld(found, name))
+    .catch(() => false);
+  if (!isHeld) return null;
+  const note = await readHolder(folder, name);
+  return { name: note || UNKNOWN_HOLDER, isThisProcess: note === describeThisProcess() };
+}
+
 async function acquire(folder: string, name: string): Promise<DiskLock> {
   const found = await stat(folder, { bigint: true });
   const file = lockFile(join(folder, LOCK_FILE_PREFIX + name));

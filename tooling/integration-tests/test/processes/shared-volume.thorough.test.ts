@@ -63,6 +63,35 @@ describe('H35: a volume that two containers share', needs('namespaces'), () => {
     await third.kill();
   });
 
+  it.each([
+    ['the same container', 0],
+    ['another container', 1],
+  ])('goes to one of two nodes that wait in %s', { timeout: 60_000 }, async (_, place) => {
+    const data = join(directory, `awaited-${place}`);
+    const node = ['node', '--id', 'n1', '--data', data, '--key-file', keyFile, '--bootstrap'];
+    const at = ['--listen', '127.0.0.1:9001', '--resp', '127.0.0.1:7001', '--http', '127.0.0.1:8001'];
+    const args = [...node, ...at, '--directory-timeout', '1m'];
+    const isOnline = ({ output }: Program) => output.includes('"online"');
+    const waitCount = ({ output }: Program) => output.split('startup is waiting').length - 1;
+    const old = new Program(args, run(0, `old-${place}`));
+    await until('the old node is ready', () => isOnline(old));
+    const waiters: Program[] = [];
+    for (const name of ['a', 'b']) {
+      const waiter = new Program(args, run(place, `${name}-${place}`));
+      waiters.push(waiter);
+      await until('the node waits', () => waitCount(waiter) > 0);
+    }
+
+    old.signal('SIGTERM');
+    const winner = await until('a waiting node takes over', () => waiters.find(isOnline));
+    const loser = waiters.find((each) => each !== winner) as Program;
+    loser.signal('SIGTERM');
+    await loser.ended;
+    expect([loser.exit?.code, isOnline(loser), winner.exit]).toEqual([0, false, null]);
+    expect(waiters.map(waitCount)).toEqual([1, 1]);
+    await winner.kill();
+  });
+
   it('is locked by one smalti start, and nothing is removed while its nodes run', {
     timeout: 60_000,
   }, async () => {

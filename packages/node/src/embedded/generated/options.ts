@@ -64,6 +64,8 @@ export interface MemberOptions extends ServerOptions {
   readonly clientQueryTimeoutMs?: number | string;
   /** How long the leader of a service waits for its running actions before it stops or transfers leadership, such as 20s. A supervisor should wait five seconds longer than this before it kills the process. Default: 4000. */
   readonly actionDrainTimeoutMs?: number | string;
+  /** How long the start waits for another process to release the data directory, such as 1m. Set it if a process manager starts the new process before it stops the old one. Default: 0. */
+  readonly directoryTimeoutMs?: number | string;
   /** The heartbeat interval and the election timeouts. */
   readonly timing?: Section<'timing'>;
   /** Limits on commands, buffers and connections. */

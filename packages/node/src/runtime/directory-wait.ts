@@ -1,0 +1,90 @@
+/**
+ * Lets a node wait until another process has released its data directory.
+ *
+ * The wait surrounds the whole start. A start binds its ports before it locks the directory, and it reads files before it has the lock, so
+ * a wait at the lock would hold the ports and then act on stale contents. Only a start takes the lock. A poll that took it could be
+ * mistaken for a store plugin's own lock by a node that starts at the same time.
+ */
+import { type Clock, type Logger, SmaltiError } from '@smalti/core';
+import { findLiveHolder } from '@smalti/platform-node/internal';
+import { NODE_LOCK } from '../data-directory/layout.ts';
+import { pause } from '../data-directory/pause.ts';
+import { settingName } from '../settings/schema.ts';
+import type { AllSettings } from '../settings/settings.ts';
+
+/** The shortest pause between two checks of a holder that this process can see. */
+const POLL_PAUSE_MS = 50;
+/** The shortest pause after a refused start. Only a start reveals a holder in another container. */
+const RETRY_PAUSE_MS = 250;
+
+type WaitSettings = Pick<AllSettings, 'data' | 'directoryTimeoutMs' | 'origin'>;
+
+interface WaitDeps {
+  readonly clock: Pick<Clock, 'now' | 'setTimer'>;
+  readonly logger: Logger;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/**
+ * Runs `start` once no other process holds the data directory, and again if another process has taken it first. `start` must read the
+ * directory anew after a wait, and leave nothing open when it fails.
+ * @throws SmaltiError `STORAGE_LOCKED` or `ADDRESS_IN_USE` after `directoryTimeoutMs`, `ABORTED`, or any other error of `start`.
+ */
+export async function startWhenDirectoryIsFree<T>(
+  settings: WaitSettings,
+  { clock, logger, signal }: WaitDeps,
+  start: (hasWaited: boolean) => Promise<T>,
+): Promise<T> {
+  const { data, directoryTimeoutMs = 0 } = settings;
+  if (data === '') return await start(false);
+  const deadline = clock.now() + directoryTimeoutMs;
+  for (let hasWaited = false; ; hasWaited = true) {
+    let conflict = directoryTimeoutMs > 0 ? await findConflict(data) : null;
+    const pauseMs = conflict === null ? RETRY_PAUSE_MS : POLL_PAUSE_MS;
+    try {
+      if (conflict === null) return await start(hasWaited);
+    } catch (error) {
+      if (!(error instanceof SmaltiError && (await isCausedByHolder(error, data, hasWaited)))) throw error;
+      conflict = error;
+    }
+    const leftMs = deadline - clock.now();
+    if (leftMs <= 0) throw withAdvice(conflict, settings);
+    if (!hasWaited) {
+      const text = `startup is waiting up to ${directoryTimeoutMs} ms for another process to release the data directory`;
+      logger.warn(`${text}: ${conflict.message}`, { code: conflict.code });
+    }
+    // Waiters that retried in step could each bind one of the ports, and all fail.
+    await pause(Math.min(leftMs, pauseMs * (1 + Math.random())), clock, signal);
+    if (signal?.aborted) {
+      const text = `startup was aborted while waiting for the data directory: ${conflict.message}`;
+      throw new SmaltiError('ABORTED', text);
+    }
+  }
+}
+
+/** Returns the error for a directory that another process visibly holds, and otherwise null. */
+async function findConflict(directory: string): Promise<SmaltiError | null> {
+  const holder = await findLiveHolder(directory, NODE_LOCK);
+  if (holder === null || holder.isThisProcess) return null;
+  const message = `${directory} is in use by ${holder.name}`;
+  return new SmaltiError('STORAGE_LOCKED', message, { details: { directory } });
+}
+
+/** Returns true if a start can succeed once another process, which uses the same directory, has stopped. */
+async function isCausedByHolder({ code }: SmaltiError, data: string, hasWaited: boolean): Promise<boolean> {
+  if (code !== 'STORAGE_LOCKED' && code !== 'ADDRESS_IN_USE') return false;
+  const holder = await findLiveHolder(data, NODE_LOCK);
+  if (holder !== null) return !holder.isThisProcess;
+  // A stopping node releases its directory before its ports.
+  return code === 'STORAGE_LOCKED' || hasWaited;
+}
+
+function withAdvice(error: SmaltiError, settings: WaitSettings): SmaltiError {
+  const { code, message, cause, details, retryable } = error;
+  const name = settingName(settings, 'directoryTimeoutMs');
+  const advice = settings.directoryTimeoutMs
+    ? `The wait for it timed out after ${settings.directoryTimeoutMs} ms: stop the other process, or raise ${name}. ` +
+      'A process manager must stop the old process without waiting for the new one to be ready'
+    : `If a process manager starts the new process before it stops the old one, set ${name} to wait for the old one`;
+  return new SmaltiError(code, `${message}. ${advice}`, { cause, details, retryable });
+}
