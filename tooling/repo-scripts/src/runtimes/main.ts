@@ -1,5 +1,6 @@
 /**
- * Runs the all-in-one `smalti` package under the bundlers, runtimes and test runners that the documentation names. Needs Linux.
+ * Runs the all-in-one `smalti` package under the bundlers, runtimes, process managers and test runners that the
+ * documentation names. Needs Linux.
  *
  * Usage: pnpm test:runtimes [--project DIR] [WORD...]
  * `--project` keeps the installed tools for the next run, and the words select cases by name.
@@ -8,50 +9,25 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { parseArgs } from 'node:util';
+import { cpSync, existsSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { freeAddress } from '@smalti/config/free-port';
 import { root } from '../turbo.ts';
 import { installInto } from './bundles.ts';
+import { tryNextJs } from './next-js.ts';
+import { isTemporary, node, project, run, words, write } from './project.ts';
+import { tryNextJsRecipe, tryPm2Recipe } from './recipes.ts';
 
 const TOOLS = [
   'bun@1.5.0',
   'deno@2.9.6',
   'jest@30.5.2',
   'next@16.5.3',
+  'pm2@7.0.4',
   'react@19.3.1',
   'react-dom@19.3.1',
   'vitest@5.1.1',
 ];
-const NEXT_JS_BIN = 'node_modules/next/dist/bin/next';
-const TIMEOUT_MS = 600_000;
-
-const { values, positionals } = parseArgs({
-  options: { project: { type: 'string' } },
-  allowPositionals: true,
-});
-const project = values.project ?? mkdtempSync(join(tmpdir(), 'smalti-runtimes-'));
-const env = { ...process.env, NEXT_TELEMETRY_DISABLED: '1', DENO_NO_UPDATE_CHECK: '1', DO_NOT_TRACK: '1' };
-const node = process.execPath;
-
-function run(program: string, ...args: readonly string[]): string {
-  return execFileSync(program, args, {
-    cwd: project,
-    env,
-    encoding: 'utf8',
-    timeout: TIMEOUT_MS,
-    stdio: 'pipe',
-  });
-}
-
-function write(file: string, text: string): string {
-  mkdirSync(dirname(join(project, file)), { recursive: true });
-  writeFileSync(join(project, file), text);
-  return file;
-}
 
 /** Returns a test file that checks the disk threads, and runs a failover and a TTL with real and with fake timers. */
 function testFileSource(header: string, fakeTimers: string): string {
@@ -73,71 +49,33 @@ for (const fake of [false, true]) test('fake timers: ' + fake, async () => {
 }
 const IMPORTS =
   "import { openSmalti } from 'smalti'; import { testCluster } from 'smalti/testing'; import findDiskCalls from './disk-calls.cjs';";
+const VITEST_IMPORTS = `import { test, vi } from 'vitest'; ${IMPORTS}`;
+const REQUIRES =
+  "const { openSmalti } = require('smalti'); const { testCluster } = require('smalti/testing'); const findDiskCalls = require('./disk-calls.cjs');";
+const JEST = ['node_modules/jest/bin/jest.js', '--testTimeout=60000'];
+const VITEST = ['node_modules/vitest/vitest.mjs', 'run', '--testTimeout=60000'];
 
-/**
- * Writes the source file of a route. The route counts its calls in a durable node that listens on a port, and answers with `version` and
- * the count.
- */
-function writeRoute(version: string, listen: string): void {
-  write(
-    'app/count/route.js',
-    `import { openSmalti, sharedSmalti } from 'smalti';
-import findDiskCalls from '../../disk-calls.cjs';
-export const dynamic = 'force-dynamic';
-export async function GET() {
-  if ((await (globalThis.diskCalls ??= findDiskCalls(openSmalti))) !== 'threads') throw new Error('disk calls use the pool');
-  const smalti = await sharedSmalti({ data: './data-next', listen: '${listen}', key: 'the key of a test of Next.js', http: '127.0.0.1:0' });
-  const page = await fetch('http://' + smalti.servers.http + '/page/page.css');
-  return new Response('${version} ' + page.status + ' ' + (await smalti.cell('count').increment(1)).value);
-}`,
-  );
+/** Returns a test file in which real members work under fake timers that nobody advances. `runner` names the object that fakes them. */
+function fakeTimersSource(header: string, runner: string): string {
+  return `${header}
+const { mkdtempSync } = process.getBuiltinModule('node:fs');
+async function use(smalti) {
+  await smalti.map('m').set('a', 1);
+  if ((await smalti.map('m').get('a')) !== 1) throw new Error('the entry is lost');
+  // Only a timer ends this wait.
+  const error = await smalti.once('never').wait({ timeoutMs: 50 }).catch((error) => error);
+  if (error?.code !== 'TIMEOUT') throw new Error('the wait has not timed out: ' + error);
 }
-
-async function tryNextJs(mode: 'dev' | 'start', ...flags: readonly string[]): Promise<void> {
-  const [address, listen] = [await freeAddress(), await freeAddress()];
-  for (const old of ['data-next', '.next']) rmSync(join(project, old), { recursive: true, force: true });
-  writeRoute('first', listen);
-  if (mode === 'start') run(node, NEXT_JS_BIN, 'build', ...flags);
-  const args = [
-    NEXT_JS_BIN,
-    mode,
-    '-H',
-    '127.0.0.1',
-    '-p',
-    address.split(':')[1] ?? '',
-    ...(mode === 'dev' ? flags : []),
-  ];
-  const server = spawn(node, args, {
-    cwd: project,
-    env,
-    detached: true,
-    stdio: ['ignore', 'ignore', 'inherit'],
-  });
-  const exited = once(server, 'exit');
-  /** Waits for the first answer from this version of the route, and returns the count in that answer. */
-  const countOf = async (version: string): Promise<number> => {
-    for (
-      const end = Date.now() + TIMEOUT_MS;
-      Date.now() < end && server.exitCode === null;
-      await sleep(250)
-    ) {
-      const response = await fetch(`http://${address}/count`).catch(() => null);
-      if (response === null) continue;
-      const [answered, page, count] = (await response.text()).split(' ');
-      assert.deepEqual([response.status, page], [200, '200']);
-      if (answered === version) return Number(count);
-    }
-    throw new Error(`Next.js did not serve the ${version} version of the route`);
-  };
-  try {
-    assert.equal(await countOf('first'), 1);
-    if (mode === 'start') return;
-    writeRoute('second', listen);
-    assert.ok((await countOf('second')) > 1);
-  } finally {
-    if (server.exitCode === null && server.pid !== undefined) process.kill(-server.pid, 'SIGKILL');
-    await exited;
-  }
+for (const options of [{}, { data: mkdtempSync('data-timers-') }]) test('options: ' + Object.keys(options), async () => {
+  const before = await openSmalti();
+  ${runner}.useFakeTimers();
+  const during = await openSmalti(options);
+  for (const smalti of [before, during]) await use(smalti);
+  await before.close();
+  ${runner}.useRealTimers();
+  await use(during);
+  await during.close();
+});`;
 }
 
 /** Runs a node that restarts once, when a client asks for it. */
@@ -161,7 +99,7 @@ async function tryClient(program: string, ...args: readonly string[]): Promise<v
   const exited = once(server, 'exit');
   try {
     await Promise.race([once(server.stdout, 'data'), exited]);
-    assert.equal(run(program, ...args, 'client.mjs', `${dead},${address}`), 'works\n');
+    assert.equal(run(program, [...args, 'client.mjs', `${dead},${address}`]).stdout, 'works\n');
   } finally {
     server.kill('SIGKILL');
     await exited;
@@ -170,63 +108,59 @@ async function tryClient(program: string, ...args: readonly string[]): Promise<v
 
 const CASES: Readonly<Record<string, () => unknown>> = {
   'bun, disk threads': () =>
-    assert.equal(run('node_modules/.bin/bun', 'app.mjs'), 'works, disk calls: threads\n'),
+    assert.equal(run('node_modules/.bin/bun', ['app.mjs']).stdout, 'works, disk calls: threads\n'),
   'bun in a Worker, disk threads'() {
     const file = write('in-worker.cjs', "new (require('node:worker_threads').Worker)('./app.mjs');");
-    assert.equal(run('node_modules/.bin/bun', file), 'works, disk calls: threads\n');
+    assert.equal(run('node_modules/.bin/bun', [file]).stdout, 'works, disk calls: threads\n');
   },
-  'deno, thread pool': () =>
-    assert.equal(run('node_modules/.bin/deno', 'run', '-A', 'app.mjs'), 'works, disk calls: pool\n'),
+  'deno, thread pool'() {
+    const { stdout, stderr } = run('node_modules/.bin/deno', ['run', '-A', 'app.mjs']);
+    assert.equal(stdout, 'works, disk calls: pool\n');
+    assert.doesNotMatch(stderr, /TimeoutNaNWarning/);
+  },
   'bun client': () => tryClient('node_modules/.bin/bun'),
   'deno client': () => tryClient('node_modules/.bin/deno', 'run', '--allow-net'),
-  'node:test, disk threads': () =>
-    run(
-      node,
-      '--test',
-      write(
-        'node.mjs',
-        testFileSource(`import { mock, test } from 'node:test'; ${IMPORTS}`, 'mock.timers.enable()'),
-      ),
-    ),
+  'node:test, disk threads'() {
+    const text = testFileSource(`import { mock, test } from 'node:test'; ${IMPORTS}`, 'mock.timers.enable()');
+    run(node, ['--test', write('node.mjs', text)]);
+  },
   'jest, disk threads'() {
-    const header =
-      "const { openSmalti } = require('smalti'); const { testCluster } = require('smalti/testing'); const findDiskCalls = require('./disk-calls.cjs');";
-    run(
-      node,
-      'node_modules/jest/bin/jest.js',
-      '--testTimeout=60000',
-      write('jest.test.js', testFileSource(header, 'jest.useFakeTimers()')),
-    );
+    const text = testFileSource(REQUIRES, 'jest.useFakeTimers()');
+    const { stdout, stderr } = run(node, [...JEST, '--detectOpenHandles', write('jest.test.js', text)]);
+    assert.doesNotMatch(stdout + stderr, /open handle/);
   },
-  'vitest, disk threads'() {
-    const text = testFileSource(`import { test, vi } from 'vitest'; ${IMPORTS}`, 'vi.useFakeTimers()');
-    run(node, 'node_modules/vitest/vitest.mjs', 'run', '--testTimeout=60000', write('vite.test.mjs', text));
-  },
+  'jest, a member under fake timers': () =>
+    run(node, [...JEST, write('jest-timers.test.js', fakeTimersSource(REQUIRES, 'jest'))]),
+  'vitest, disk threads': () =>
+    run(node, [...VITEST, write('vite.test.mjs', testFileSource(VITEST_IMPORTS, 'vi.useFakeTimers()'))]),
+  'vitest, a member under fake timers': () =>
+    run(node, [...VITEST, write('vite-timers.test.mjs', fakeTimersSource(VITEST_IMPORTS, 'vi'))]),
   'next build, disk threads': () => tryNextJs('start'),
   'next dev, disk threads': () => tryNextJs('dev'),
   'next webpack, disk threads': () => tryNextJs('start', '--webpack'),
+  'next standalone recipe': () => tryNextJsRecipe(),
+  'next standalone recipe, webpack': () => tryNextJsRecipe('--webpack'),
+  'pm2 recipe': tryPm2Recipe,
 };
 
 try {
-  if (!existsSync(join(project, 'node_modules/next'))) {
+  if (!TOOLS.every((tool) => existsSync(join(project, 'node_modules', tool.replace(/@.*/, ''))))) {
     write('package.json', '{}');
-    run('npm', 'install', '--no-audit', '--no-fund', ...TOOLS);
+    run('npm', ['install', '--no-audit', '--no-fund', ...TOOLS]);
   }
   execFileSync(node, [join(root, 'tooling/repo-scripts/src/one-package.js')], { stdio: 'inherit' });
   rmSync(join(project, 'node_modules/smalti'), { recursive: true, force: true });
   installInto(project);
   for (const [name, attempt] of Object.entries(CASES)) {
-    if (positionals.length > 0 && !positionals.some((word) => name.includes(word))) continue;
+    if (words.length > 0 && !words.some((word) => name.includes(word))) continue;
     try {
       await attempt();
       console.log(`${name}: works`);
     } catch (error) {
-      console.log(
-        `${name}: FAILED\n${(error as Error).message}\n${Reflect.get(Object(error), 'stdout') ?? ''}`,
-      );
+      console.log(`${name}: FAILED\n${(error as Error).message}`);
       process.exitCode = 1;
     }
   }
 } finally {
-  if (values.project === undefined) rmSync(project, { recursive: true, force: true });
+  if (isTemporary) rmSync(project, { recursive: true, force: true });
 }
