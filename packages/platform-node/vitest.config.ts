@@ -7,5 +7,6 @@ export default testsWith({
     'test/failed-sync.test.ts',
     'test/synced-writer.test.ts',
     'test/other-systems.test.ts',
+    'test/timeouts.test.ts',
   ],
 });

@@ -2,6 +2,7 @@ import { totalmem } from 'node:os';
 import { constants, PerformanceObserver } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import { resourceLimits } from 'node:worker_threads';
+import { listNodeOptions } from './process-settings.ts';
 
 /** The heap of the process that a node runs in. */
 export interface Heap {
@@ -121,10 +122,6 @@ function defaultSemiSpaceMiB(v8: number, machine: number): number {
 
 function roundUpToPowerOfTwo(value: number): number {
   return 2 ** Math.ceil(Math.log2(value));
-}
-
-function listNodeOptions({ env, execArgv }: NodeJS.Process): string[] {
-  return [...(env.NODE_OPTIONS ?? '').split(/\s+/), ...execArgv];
 }
 
 /** @param container the container's memory limit. Without a limit, it is 0 or more than `total`. */

@@ -17,4 +17,5 @@ export {
 } from './real-timers.ts';
 export { examinePath } from './threads/thread-claim.ts';
 export { measureVolume } from './volume-space.ts';
+export { isInspectorOpen } from './watchdog/debugger.ts';
 export { vmWatchdog } from './watchdog/watchdog.ts';

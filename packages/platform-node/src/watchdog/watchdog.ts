@@ -1,18 +1,16 @@
-import { createContext, Script } from 'node:vm';
+import { isDebugged } from './debugger.ts';
 import { HeldOutput } from './held-output.ts';
 import { type OnPromise, PromiseTracker } from './promise-tracker.ts';
+import { runWithTimeout } from './timeouts.ts';
 
-const script = new Script('work()');
 const promises = new PromiseTracker();
-let context: { work?: (() => void) | null } | undefined;
-let inspector: { url(): string | undefined } | undefined;
 
-/** The watchdog of this process, on real time. Node.js starts a thread for each use, and cannot interrupt a native call. */
+/** The watchdog of this process, on real time. It cannot interrupt a native call. */
 export const vmWatchdog: typeof watch & {
   isInspectorOpen(): boolean;
   catchRejection: PromiseTracker['catchRejection'];
 } = Object.assign(watch, {
-  isInspectorOpen,
+  isInspectorOpen: isDebugged,
   catchRejection: promises.catchRejection.bind(promises),
 });
 
@@ -20,34 +18,19 @@ function watch(ms: number, work: () => void, onPromise?: OnPromise): boolean {
   const restoreExit = onPromise && replaceExit();
   const endRun = promises.beginRun(onPromise);
   let output: HeldOutput | undefined;
-  context ??= createContext({});
-  context.work = work;
   try {
-    if (ms === Number.POSITIVE_INFINITY) work();
-    else {
-      output = new HeldOutput([process.stdout, process.stderr]);
-      script.runInContext(context, { timeout: Math.ceil(ms), displayErrors: false });
+    if (ms === Number.POSITIVE_INFINITY) {
+      work();
+      return true;
     }
-    return true;
-  } catch (error) {
-    if ((error as { code?: unknown } | null)?.code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
-    output?.removeNewErrorListeners();
-    return false;
+    output = new HeldOutput([process.stdout, process.stderr]);
+    const isFinished = runWithTimeout(Math.ceil(ms), work);
+    if (!isFinished) output.removeNewErrorListeners();
+    return isFinished;
   } finally {
-    context.work = null;
     restoreExit?.();
     endRun();
     output?.release();
-  }
-}
-
-function isInspectorOpen(): boolean {
-  try {
-    inspector ??= process.getBuiltinModule('node:inspector');
-    return inspector.url() !== undefined;
-  } catch {
-    // Other runtimes and some builds of Node.js lack the module, or refuse access to it.
-    return false;
   }
 }
 

@@ -5,7 +5,7 @@ import { type AnyCheckedMachine, type AnyStateMachine, SmaltiError } from '@smal
 import type { Watchdog } from '@smalti/core/internal';
 import type { MachineOpener, MemberSettings } from '@smalti/node';
 import { openMachine } from '@smalti/node/internal';
-import { vmWatchdog } from '@smalti/platform-node/internal';
+import { isInspectorOpen, vmWatchdog } from '@smalti/platform-node/internal';
 import type { VirtualTime } from './virtual-time.ts';
 
 type MachineSetting = MemberSettings['machine'];
@@ -13,11 +13,14 @@ type MachineSetting = MemberSettings['machine'];
 /** A test must not fail because its host is busy, so a handler gets at least this much real time. */
 const MIN_HANDLER_MS = 1_000;
 
-/** Returns a watchdog on real time, because virtual time stands still in a handler. A debugger gets none, so that breakpoints work. */
+/**
+ * Returns a watchdog on real time, because virtual time stands still in a handler. Any open inspector lifts the limit, because test runners
+ * open it themselves for a debugger.
+ */
 export function testWatchdog(): Watchdog | undefined {
-  if (vmWatchdog.isInspectorOpen()) return undefined;
+  if (isInspectorOpen()) return undefined;
   const patient: Watchdog = (ms, ...rest) => vmWatchdog(Math.max(ms, MIN_HANDLER_MS), ...rest);
-  return Object.assign(patient, vmWatchdog);
+  return Object.assign(patient, vmWatchdog, { isInspectorOpen });
 }
 
 /** Opens and closes the state machines of one test node. Both may use real I/O, so the simulation waits for them. */

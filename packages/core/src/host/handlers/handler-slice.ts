@@ -35,7 +35,7 @@ export class HandlerSlice<Call> {
   readonly #ports: SlicePorts;
   readonly #limits: SliceLimits;
   readonly #describe: (call: Call) => string;
-  /** A breakpoint must not fail a call, so no time limit applies while an inspector is open. */
+  /** A breakpoint must not fail a call, so no time limit applies under a debugger. */
   readonly #isUnlimited: boolean;
   readonly #startedAt: number;
   #callStartedAt = 0;
@@ -114,7 +114,7 @@ function warnOfInspector(logger: SlicePorts['logger']): void {
   warnedLoggers.add(logger);
   try {
     logger.warn(
-      'handlers have no time limit while the inspector is open, so an endless loop blocks this node: do not use --inspect in production',
+      'handlers have no time limit while the inspector is open for a debugger, so an endless loop blocks this node: do not use --inspect or SMALTI_DEBUGGER in production',
     );
   } catch {
     // The exception of a logger must not fail the calls.
