@@ -156,11 +156,7 @@ export class Subscription {
       }
       try {
         // A listener's `enterWith` must not affect later messages.
-        new AsyncResource('SmaltiSocketIo').runInAsyncScope(
-          receive,
-          null,
-          decodeMessage(event.value) as Envelope,
-        );
+        createAsyncScope().runInAsyncScope(() => receive(decodeMessage(event.value) as Envelope));
       } catch (cause) {
         this.#reportProblem('could not handle a message', cause);
       }
@@ -192,4 +188,16 @@ export class Subscription {
 
 function randomId(): string {
   return randomBytes(8).toString('hex');
+}
+
+/** Jest reports each live resource as an open handle, unless its `hasRef` returns false. */
+class AsyncScope extends AsyncResource {
+  hasRef(): boolean {
+    return false;
+  }
+}
+
+/** Captures the current async context. */
+export function createAsyncScope(): { runInAsyncScope<Result>(work: () => Result): Result } {
+  return new AsyncScope('SmaltiSocketIo');
 }

@@ -1,4 +1,3 @@
-import { AsyncResource } from 'node:async_hooks';
 import {
   Adapter,
   type BroadcastOptions,
@@ -11,6 +10,7 @@ import { checkOptions, checkSmalti, MILLISECONDS_RULE, NAME_RULE, type OptionRul
 import type { SmaltiTopic, SmaltiTopics } from './smalti.ts';
 import { encodeMessage } from './socket-io-codec.ts';
 import {
+  createAsyncScope,
   type Envelope,
   listensToSharedTopic,
   type Receiver,
@@ -128,7 +128,7 @@ export function createAdapter(
   };
   adaptersWithOwnTopics.set(smalti, context.withOwnTopics);
   // A request may create a namespace, whose subscription would keep that request's async context for all later messages.
-  const scope = new AsyncResource('SmaltiSocketIo');
+  const scope = createAsyncScope();
   // Socket.IO calls this with `new`, which an arrow function does not allow.
   return function adapterOf(namespace) {
     return scope.runInAsyncScope(() => new SmaltiAdapter(namespace, context));

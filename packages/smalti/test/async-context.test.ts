@@ -1,7 +1,10 @@
-import { AsyncLocalStorage } from 'node:async_hooks';
+import { AsyncLocalStorage, createHook } from 'node:async_hooks';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { silentLogger as logger } from '@smalti/core';
 import { nodePlatform } from '@smalti/platform-node';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { SmaltiSessionStore } from '../src/adapters/express-session.ts';
 import { connectSmalti } from '../src/client.ts';
 import { type Collections, defineMachine, defineService, openSmalti } from '../src/index.ts';
@@ -137,4 +140,20 @@ it('each call of a ticket function sees the request that has connected', async (
   await request.run('opener', () => cluster.connect({ ticket }));
   await request.run('other', () => cluster.advance(2500));
   expect(seen).toEqual(['opener', 'opener']);
+});
+
+it('no async scope counts as an open handle for Jest', async () => {
+  const data = mkdtempSync(join(tmpdir(), 'smalti-scopes-'));
+  const scopes = new Set<string>();
+  const hook = createHook({
+    init(_id, type, _trigger, resource: { hasRef?(): boolean }) {
+      if (type.startsWith('Smalti')) scopes.add(`${type}: ${resource.hasRef?.()}`);
+    },
+  }).enable();
+  onTestFinished(() => {
+    hook.disable();
+    rmSync(data, { recursive: true });
+  });
+  await (await openSmalti({ data, logger })).close();
+  expect([...scopes].sort()).toEqual(['Smalti: false', 'SmaltiDiskCall: false']);
 });

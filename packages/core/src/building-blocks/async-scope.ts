@@ -16,11 +16,20 @@ interface Host {
 
 const AsyncResource = (globalThis as Host).process?.getBuiltinModule?.('node:async_hooks')?.AsyncResource;
 
+/** Holds an async context. Jest reports each live resource as an open handle, unless its `hasRef` returns false. */
+const Scope =
+  AsyncResource &&
+  class extends AsyncResource {
+    hasRef(): boolean {
+      return false;
+    }
+  };
+
 /** Returns a function that runs work in the current async context, not in that of its caller. In a browser, it only runs the work. */
 export function captureContext(): <Result>(work: () => Result) => Result {
-  if (AsyncResource === undefined) return (work) => work();
-  const captured = new AsyncResource('Smalti');
-  const createScope = () => new AsyncResource('Smalti');
+  if (Scope === undefined) return (work) => work();
+  const captured = new Scope('Smalti');
+  const createScope = () => new Scope('Smalti');
   // Each run gets a scope of its own, because on Node.js 22 `enterWith` changes the current scope for good.
   return (work) => captured.runInAsyncScope(createScope).runInAsyncScope(work);
 }
