@@ -15,7 +15,8 @@ const MAX_ROUNDS = 8;
 export class NodeScheduler implements Scheduler {
   readonly pacer = new IdlePacer({
     now: () => performance.now(),
-    idleMs: () => perfHooks.performance.nodeTiming.idleTime,
+    // Deno does not measure the idle time. A loop that counts as always idle is not paced.
+    idleMs: () => perfHooks.performance.nodeTiming.idleTime ?? performance.now(),
     afterTurn: (done) => void setImmediate(done).unref(),
   });
   #endOfTurnWork: (() => void)[] = [];

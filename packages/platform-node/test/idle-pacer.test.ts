@@ -1,7 +1,9 @@
+import { performance } from 'node:perf_hooks';
 import { TimeSlice } from '@smalti/core/steps';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { IdlePacer } from '../src/idle-pacer.ts';
 import { nodePlatform } from '../src/index.ts';
+import { NodeScheduler } from '../src/scheduler.ts';
 
 /**
  * Runs background work in slices of 1 ms, competing with clients that need the fraction `load` of the event loop's time. Returns the
@@ -111,4 +113,16 @@ describe('time slices of 1 ms', () => {
     expect(waiting).toEqual([]);
     expect(runSlice()).toBe(1);
   });
+});
+
+it('does not pause on a runtime that measures no idle time', () => {
+  const timing = vi.spyOn(performance, 'nodeTiming', 'get').mockReturnValue({} as never);
+  const now = vi.spyOn(performance, 'now').mockReturnValue(0);
+  onTestFinished(() => {
+    for (const spy of [timing, now]) spy.mockRestore();
+  });
+  const { pacer } = new NodeScheduler();
+  now.mockReturnValue(200);
+  pacer.worked(10);
+  expect(pacer.waitMs()).toBe(0);
 });
