@@ -304,6 +304,20 @@ describe('the pool makes the calls', () => {
     await expectPool(await createFile());
   });
 
+  it.each([
+    ['address space', 1_200],
+    ['data size', 300],
+  ])('of the disks whose threads may not fit the limit on the %s', async (name, unusedMiB) => {
+    vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+    const disks = [await openDisk(folder), await openDisk(folder)];
+    const read = vi.mocked(fs.readFileSync);
+    read.mockReturnValue(`Max ${name}  ${(unusedMiB + 1) * 2 ** 20}\nVmSize: 1024 kB\nVmData: 1024 kB`);
+    const lists = disks.map((disk) => call((done) => disk.list('', done)));
+    read.mockReset();
+    expect(await Promise.all(lists)).toEqual([[], []]);
+    expect(workers.map(({ resourceLimits }) => resourceLimits?.codeRangeSizeMb)).toEqual([16]);
+  });
+
   it('of the disks beyond the limit of threads', async () => {
     for (let i = 0; i < MAX_THREADS; i++) await createFile();
     await expectPool(await createFile());

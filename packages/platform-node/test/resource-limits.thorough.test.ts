@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest';
 const HEADER = `import fs from 'node:fs';
   import { once } from 'node:events';
   import { Worker } from 'node:worker_threads';
+  import { openDisk } from ${JSON.stringify(import.meta.resolve('../src/index.ts'))};
   import { vmWatchdog } from ${JSON.stringify(import.meta.resolve('../src/internal.ts'))};`;
 
 /** Returns the output of a program that runs under these arguments of `ulimit`. */
@@ -45,3 +46,17 @@ describe('at the limit of open files, the watchdog works', needs('linux'), () =>
     expect(run('-n 128', program, '--permission', '--allow-fs-read=*')).toBe('false true');
   });
 });
+
+it.each([100, 300, 600, 1_100, 2_000, 4_000])(
+  'disks work with %i MiB of unused address space',
+  needs('linux'),
+  (mib) => {
+    // The limit is set after the imports, because stripping their types reserves many gigabytes.
+    const program = `const { execFileSync } = await import('node:child_process');
+    const disks = await Promise.all([1, 2, 3, 4].map(() => openDisk('.', { create: false })));
+    const used = 1024 * /VmSize:\\s+(\\d+)/.exec(fs.readFileSync('/proc/self/status', 'utf8'))[1];
+    execFileSync('prlimit', ['--pid=' + process.pid, '--as=' + (used + ${mib} * 2 ** 20)]);
+    console.log(await Promise.all(disks.map((disk) => new Promise((resolve) => disk.list('', resolve)))));`;
+    expect(run('-v unlimited', program)).toBe('[ null, null, null, null ]');
+  },
+);

@@ -33,7 +33,14 @@ export class ThreadedMedium implements LogMedium {
     this.location = file;
     // Older Node.js versions warn that node:sqlite is experimental. Users cannot act on that warning, so hide it.
     const execArgv = ['--disable-warning=ExperimentalWarning'];
-    this.#thread = new Worker(WORKER_ENTRY, { workerData: { file, node }, execArgv, name: 'smalti sqlite' });
+    // V8 would reserve up to 512 MiB of address space for code, and abort the process if a limit forbids that.
+    const resourceLimits = { codeRangeSizeMb: 16 };
+    this.#thread = new Worker(WORKER_ENTRY, {
+      workerData: { file, node },
+      execArgv,
+      resourceLimits,
+      name: 'smalti sqlite',
+    });
     this.#thread.on('message', (answer: WorkerReply) => this.#onReply(answer));
     this.#thread.on('error', (error) => this.#onExit(error));
     this.#thread.on('exit', () => this.#onExit(new Error('the database thread has exited')));

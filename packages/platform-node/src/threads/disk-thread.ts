@@ -1,8 +1,8 @@
-import { AsyncResource } from 'node:async_hooks';
 import * as fs from 'node:fs';
 import { devNull } from 'node:os';
 import type { Worker } from 'node:worker_threads';
-import { inModuleScope } from '../module-scope.ts';
+import { AsyncScope, inModuleScope } from '../module-scope.ts';
+import { readUnusedBytes } from '../process-settings.ts';
 import { clearInterval, setImmediate, setInterval, type Timeout } from '../real-timers.ts';
 import { type CallArguments, type CallName, type CallResult, callInPool, type Done } from './system-calls.ts';
 import {
@@ -16,6 +16,16 @@ import {
 const START_SAMPLE_MS = 1_000;
 /** Samples are counted instead of time, so that a pause of the process does not look like a failed start. */
 const MAX_START_SAMPLES = 10;
+/** V8 would otherwise reserve up to 512 MiB of address space for the thread's code. */
+const CODE_RANGE_MIB = 16;
+/** The most that a thread maps under each limit. Its address space is about 100 MiB on Node.js 24, and 400 MiB on Node.js 26. */
+const THREAD_MIB_BY_LIMIT = [
+  ['address space', 512],
+  ['data size', 128],
+] as const;
+
+/** Counts the threads that may not have mapped their memory yet. */
+let startingCount = 0;
 
 /** A descriptor that the thread has opened, and the identity of its file. */
 interface Probe {
@@ -45,7 +55,9 @@ export class DiskThread {
   #startTimer: Timeout | undefined;
 
   constructor() {
+    startingCount += 1;
     try {
+      checkMemoryLimits();
       inModuleScope(() => this.#start());
     } catch (error) {
       this.#failStart(error as Error);
@@ -100,7 +112,7 @@ export class DiskThread {
       stdout: true,
       stderr: true,
       trackUnmanagedFds: false,
-      resourceLimits: { maxYoungGenerationSizeMb: 2 },
+      resourceLimits: { maxYoungGenerationSizeMb: 2, codeRangeSizeMb: CODE_RANGE_MIB },
     });
     this.#worker = worker;
     let cause: Error | undefined;
@@ -131,6 +143,7 @@ export class DiskThread {
   #endStart(state: 'started' | 'unavailable'): void {
     if (this.#state !== 'starting') return;
     this.#state = state;
+    startingCount -= 1;
     clearInterval(this.#startTimer);
     if (state === 'unavailable') this.stop();
     for (const call of this.#callsBeforeStart.splice(0)) call();
@@ -206,9 +219,18 @@ export class DiskThread {
   }
 }
 
+/** V8 aborts the process if a thread cannot map its memory. The amount of one more thread is left to the application. */
+function checkMemoryLimits(): void {
+  for (const [limit, threadMiB] of THREAD_MIB_BY_LIMIT) {
+    const unusedMiB = Math.floor(readUnusedBytes(limit) / 2 ** 20);
+    if (unusedMiB < (startingCount + 1) * threadMiB)
+      throw new Error(`the limit on the ${limit} leaves only ${unusedMiB} MiB`);
+  }
+}
+
 /** Binds a callback to its caller's async context, as the pool does. `AsyncResource.bind` is too slow for every write. */
 function inCurrentContext<Args extends unknown[]>(run: (...args: Args) => void): (...args: Args) => void {
-  const scope = new AsyncResource('SmaltiDiskCall');
+  const scope = new AsyncScope('SmaltiDiskCall');
   return (...args) => scope.runInAsyncScope(run, undefined, ...args);
 }
 
