@@ -1,5 +1,9 @@
 import { testsWith } from '@smalti/config/vitest';
 
 export default testsWith({
-  mocking: ['test/data-directory/create.test.ts', 'test/data-directory/removed-marker.test.ts'],
+  mocking: [
+    'test/data-directory/create.test.ts',
+    'test/data-directory/removed-marker.test.ts',
+    'test/runtime/permissions.test.ts',
+  ],
 });

@@ -11,6 +11,7 @@ import {
 import { ArchiveVolume } from './archive-volume.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from './disk/private-modes.ts';
 import { syncFolder } from './disk/sync-folder.ts';
+import { explainDenial } from './permission-model.ts';
 
 const KEY_SEGMENT_PATTERN = /^[\w-]+$/;
 /** The folder for objects that are being written. No object key can refer to this folder. */
@@ -222,10 +223,11 @@ class DirectoryArchive implements CheckpointArchive {
   #toArchiveError(what: string, error: unknown): SmaltiError {
     if (error instanceof SmaltiError) return error;
     const { code = String(error) } = error as NodeJS.ErrnoException;
-    const retryable = !PERMANENT_CODES.has(code);
+    const denial = explainDenial(error);
+    const retryable = denial === null && !PERMANENT_CODES.has(code);
     const advice = retryable
       ? 'check the volume and its free space'
-      : (ADVICE_BY_CODE[code] ?? ACCESS_ADVICE);
+      : (denial ?? ADVICE_BY_CODE[code] ?? ACCESS_ADVICE);
     const message = `${this.location}: ${what} failed (${code}); ${advice}`;
     return new SmaltiError('ARCHIVE_FAILED', message, { retryable, cause: error });
   }

@@ -1,6 +1,7 @@
 // These exports exist for Smalti's own packages, and may change in any release.
 export { findLiveHolder } from './disk/directory-lock.ts';
 export { type Heap, processHeap } from './heap.ts';
+export { explainDenial } from './permission-model.ts';
 export {
   clearImmediate,
   clearInterval,

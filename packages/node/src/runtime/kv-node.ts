@@ -56,6 +56,7 @@ import { NO_KEY } from './no-peer-port.ts';
 import type { NodeDeps } from './node-deps.ts';
 import { NodeDirectory } from './node-directory.ts';
 import { type NodeTransport, type OpenNode, openMemoryNode, openNode, openTransport } from './open-node.ts';
+import { blamePermissionModel, checkPermissions } from './permissions.ts';
 import { describeAwaitedPeers, Readiness, whyWaiting } from './readiness.ts';
 import { createResultTrimmer } from './result-trimmer.ts';
 import { servedCheckpoints } from './served-checkpoints.ts';
@@ -231,7 +232,13 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     node.#startWatch = watch;
     const start = async (): Promise<KvNode<Machine>> => {
       try {
-        if (isReal) await awaitAbortedStarts(settings, signal);
+        if (isReal) {
+          checkPermissions({
+            logDirectory: (node.plugins.given.logStore === undefined && settings.data) || null,
+            listens: Boolean(settings.listen || settings.resp || settings.http),
+          });
+          await awaitAbortedStarts(settings, signal);
+        }
         checkMachineDescriptor(node.machine.descriptor, SERVICE_CONTRACT_VERSION);
         if (!deps.withoutMetrics)
           node.metrics = new (await import('../metrics/node-metrics.ts')).NodeMetrics(
@@ -242,7 +249,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
         return node;
       } catch (error) {
         await node.close().catch(() => {});
-        throw error;
+        throw blamePermissionModel(error);
       } finally {
         watch.close();
       }

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { explainDenial } from '@smalti/platform-node/internal';
 import type * as checks from './checks.ts';
 import { UsageError } from './usage-error.ts';
 
@@ -52,5 +53,5 @@ export function whyUnreadable(error: unknown, advice: string): string {
     EISDIR: IS_DIRECTORY_TEXT,
     EACCES: `user ${process.getuid?.() ?? 'of this process'} lacks the permission: check the owner and the mode of the file and of its directories`,
   };
-  return `cannot be read (${code ?? message}); ${causes[code ?? ''] ?? advice}`;
+  return `cannot be read (${code ?? message}); ${explainDenial(error) ?? causes[code ?? ''] ?? advice}`;
 }

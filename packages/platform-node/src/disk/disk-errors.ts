@@ -1,4 +1,5 @@
 import { DiskError, type DiskErrorCode } from '@smalti/core';
+import { explainDenial } from '../permission-model.ts';
 
 /** Error codes for a temporary lack of resources, such as file descriptors. The call had no effect, and the disk is not at fault. */
 const RESOURCE_ERROR_CODES: ReadonlySet<string> = new Set([
@@ -49,6 +50,8 @@ export function mayBeBusy(error: Error): boolean {
 
 /** Translates a system error. Any error that is not known to be harmless becomes `io`. */
 export function toDiskError(error: Error, path: string): DiskError {
+  const denial = explainDenial(error);
+  if (denial !== null) return new DiskError('denied', path, denial, error);
   const { code = '' } = error as NodeJS.ErrnoException;
   const meaning = isResourceError(error) ? 'full' : (DISK_CODE_BY_ERRNO[code] ?? 'io');
   return new DiskError(meaning, path, error.message, error);

@@ -10,6 +10,7 @@ import {
   type OpenMode,
   SmaltiError,
 } from '@smalti/core';
+import { explainDenial } from '../permission-model.ts';
 import { setImmediate } from '../real-timers.ts';
 import { ThreadClaim } from '../threads/thread-claim.ts';
 import { measureVolume } from '../volume-space.ts';
@@ -198,6 +199,6 @@ async function makeFolder(location: string): Promise<void> {
 function unusableError(location: string, cause: DiskError): SmaltiError {
   const code =
     cause.code === 'full' ? 'STORAGE_FULL' : cause.code === 'io' ? 'STORAGE_FAILED' : 'STORAGE_ACCESS';
-  const message = `the directory ${location} cannot be opened or created: ${cause.message}. Check the path and its permissions`;
+  const message = `the directory ${location} cannot be opened or created: ${explainDenial(cause) ?? `${cause.message}. Check the path and its permissions`}`;
   return new SmaltiError(code, message, { cause, retryable: code === 'STORAGE_FULL', details: { location } });
 }
