@@ -148,3 +148,22 @@ it('a program that has replaced the global WebSocket keeps using it', async () =
   expect(await nodeDialer(undefined)).toBeNull();
   expect(await nodeDialer([FIRST.cert])).not.toBeNull();
 });
+
+it('the wrapper that Node.js 26 puts around its default dispatcher is no customization', async () => {
+  class Dispatcher1Wrapper {}
+  class Agent {}
+  class ProxyAgent {}
+  // The first use of the global sets the default dispatchers.
+  expect(globalThis.WebSocket).toBeDefined();
+  const install = (version: number, dispatcher: object): void => {
+    const key = Symbol.for(`undici.globalDispatcher.${version}`);
+    const original: unknown = Reflect.get(globalThis, key);
+    Reflect.set(globalThis, key, dispatcher);
+    onTestFinished(() => void Reflect.set(globalThis, key, original));
+  };
+  install(1, new Dispatcher1Wrapper());
+  install(2, new Agent());
+  expect(await nodeDialer(undefined)).not.toBeNull();
+  install(2, new ProxyAgent());
+  expect(await nodeDialer(undefined)).toBeNull();
+});

@@ -5,7 +5,8 @@ import type { Dial, SocketEvents } from '../platform.ts';
 
 /** A socket is destroyed if its node has not completed the close after this time. Otherwise a silent node would keep the process alive. */
 const CLOSE_TIMEOUT_MS = 1_000;
-const GLOBAL_DISPATCHER = Symbol.for('undici.globalDispatcher.1');
+/** Releases of undici keep their global dispatcher under one or both of these keys. */
+const DISPATCHER_KEYS = [1, 2].map((version) => Symbol.for(`undici.globalDispatcher.${version}`));
 
 /** The advice for a failed connection, by the pattern of the error's code. The first match applies. */
 const ADVICE_BY_CODE: readonly (readonly [RegExp, string])[] = [
@@ -13,6 +14,7 @@ const ADVICE_BY_CODE: readonly (readonly [RegExp, string])[] = [
     /^ECONNREFUSED$/,
     'nothing listens on this port; check that the node runs, and that this is its HTTP port',
   ],
+  [/^ERR_ACCESS_DENIED$/, "Node's permission model denies the connection; start Node.js with --allow-net"],
   [/^(ENOTFOUND|EAI_)/, 'the host name was not found; check the address and DNS'],
   [/ALTNAME/, "the node's certificate is for another name; connect with a name that it lists"],
   [
@@ -84,8 +86,12 @@ function isWebSocketCustomized(): boolean {
   const { WebSocket } = globalThis;
   if (WebSocket === undefined) return false;
   if (Object.getPrototypeOf(WebSocket) !== EventTarget) return true;
-  const dispatcher: object | undefined = Reflect.get(globalThis, GLOBAL_DISPATCHER);
-  if (dispatcher === undefined) return false;
+  return DISPATCHER_KEYS.some((key) => isDispatcherCustomized(Reflect.get(globalThis, key)));
+}
+
+function isDispatcherCustomized(dispatcher: object | undefined): boolean {
+  // On Node.js 26, the first key holds a wrapper of the second one's dispatcher.
+  if (dispatcher === undefined || dispatcher.constructor.name === 'Dispatcher1Wrapper') return false;
   const options = Object.getOwnPropertySymbols(dispatcher).find((key) => key.description === 'options');
   return dispatcher.constructor.name !== 'Agent' || Reflect.get(dispatcher, options ?? '')?.connect != null;
 }
