@@ -47,7 +47,7 @@ export class MessageRouter implements BondEvents {
     // This connection may replace an older one whose end is never reported.
     if (key === nodeState.lastLeaderKey) this.#group.leaderLost();
     membership.bonded(key);
-    proposals.forget(key);
+    proposals.forwarded.forget(key);
     const { id: peer, incarnation, address, boot } = bond.peer;
     platform.logger.info(`connected to ${peer}`, { peer: key, boot });
     events.emit({ type: 'bonded', peer, incarnation, address });
@@ -97,7 +97,7 @@ export class MessageRouter implements BondEvents {
     this.#group.presences.unbonded(key, departed);
     this.#group.topics.unbonded(key);
     // The peer may never return, and its pending replies would otherwise be kept for as long as this node leads.
-    proposals.forget(key);
+    proposals.forwarded.forget(key);
     // Another incarnation with the same id may still be connected.
     if (bonds.latestWithId(peer) === undefined) this.#group.sync?.unbonded(peer);
     if (key === nodeState.lastLeaderKey) this.#group.leaderLost();
@@ -156,7 +156,7 @@ export class MessageRouter implements BondEvents {
     if (body.type === 'forward') {
       // Commands forwarded late over an older connection would arrive after the commands that were resent over the current connection.
       if (bonds.get(from) !== bond) return;
-      proposals.receive(from, body.term, body.id, body.envelopes, body.barriers);
+      proposals.forwarded.receive(from, body.term, body.id, body.envelopes, body.barriers);
     } else if (body.type === 'forward-reply') {
       forwarding.handleReply(from, body.term, body.id, body.first, body);
     } else if (body.type === 'sync') {

@@ -327,7 +327,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
   /** Resends this node's pending commands, and refuses the queued forwarded commands so that the followers resend them. */
   leaderLost(): void {
     this.forwarding.leaderLost();
-    this.proposals.leaderLost();
+    this.proposals.forwarded.leaderLost();
   }
 
   retryHeldCalls(): void {

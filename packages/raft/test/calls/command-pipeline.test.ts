@@ -93,7 +93,7 @@ function createHarness(given: Partial<Limits> = {}, beforeAppend: BeforeAppend =
   const arrive = (bytes = 1_000_000): void => {
     const forward = forwards.shift();
     capacity.maxPendingBytes = bytes;
-    if (forward !== undefined) proposals.receive(FOLLOWER, TERM, forward.id, forward.envelopes);
+    if (forward !== undefined) proposals.forwarded.receive(FOLLOWER, TERM, forward.id, forward.envelopes);
   };
   /** The follower gets every reply. */
   const answer = (): void => {
@@ -217,7 +217,7 @@ describe('a forwarded command', () => {
     const place = { session: SESSION, through: 0, opening: null, part: 0, of: 1 };
     for (let id = 1; id <= 5; id++) {
       const envelope = encodeEnvelope({ type: 'command', ...place, sequence: id, command });
-      proposals.receive(FOLLOWER, TERM, id, [envelope]);
+      proposals.forwarded.receive(FOLLOWER, TERM, id, [envelope]);
     }
     proposals.endTurn(false);
     expect(log).toHaveLength(3);
@@ -335,7 +335,7 @@ describe('a forwarded command', () => {
     const { send, arrive, proposals, replies } = createHarness();
     send(1);
     arrive();
-    proposals.forget(FOLLOWER);
+    proposals.forwarded.forget(FOLLOWER);
     proposals.endTurn(false);
     expect(replies).toEqual([]);
   });
@@ -632,7 +632,7 @@ describe('a forwarded command that the leader cannot decode', () => {
       lane.full = full;
       arrive();
       arrive();
-      proposals.leaderLost();
+      proposals.forwarded.leaderLost();
       lane.full = false;
       arrive();
       proceed(6);
@@ -644,7 +644,7 @@ describe('a forwarded command that the leader cannot decode', () => {
     const { send, arrive, proposals, log } = strictLeader();
     send(BAD);
     arrive();
-    proposals.forget(FOLLOWER);
+    proposals.forwarded.forget(FOLLOWER);
     proposals.endTurn(false);
     expect(log).toEqual([]);
   });

@@ -67,7 +67,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/request:ENVELOPE_BYTES',
     'raft/request:CARRIED_ENVELOPE_BYTES',
     'raft/forwarding:MIN_COUNTED_SIZE_SHARE',
-    'raft/proposals',
+    'raft/forwarded-queue',
     'raft/sync-port',
     'raft/bounds:MESSAGE_OVERHEAD_BYTES',
     'snapshot-sync/session:BYTES_OF_CHANGE',

@@ -44,8 +44,11 @@ export interface Round {
    * @param hasBarriers true if the sender keeps its handles in order, whichever of its client sessions the leader parks.
    */
   add(drafts: EntryDraft[], envelope: Uint8Array, hasBarriers: boolean): boolean;
-  /** Gives the drafts their final form. It may add parked envelopes, and removes the drafts at the end that must wait for a later round. */
-  finish(drafts: EntryDraft[]): void;
+  /**
+   * Returns the drafts in their final form. The result may end with further parked envelopes, or lack the last drafts, which must then
+   * wait for a later round.
+   */
+  finish(drafts: readonly EntryDraft[]): readonly EntryDraft[];
   /** Ends the round. `empty` means that there was nothing to propose. */
   end(outcome: 'appended' | 'refused' | 'empty'): void;
 }
@@ -58,7 +61,7 @@ export const PLAIN_ROUND: Round = {
     drafts.push({ kind: EntryKind.command, payload });
     return true;
   },
-  finish() {},
+  finish: (drafts) => drafts,
   end() {},
 };
 

@@ -59,7 +59,10 @@ export class ScriptRounds implements Rounds {
         return !this.#slow.isFull;
       },
       add: (drafts, envelope) => parked.draftOrPark(drafts, envelope, prepared),
-      finish: () => prepared.close(),
+      finish: (drafts) => {
+        prepared.close();
+        return drafts;
+      },
       end: (outcome) => {
         const hasFoundSlow = parked.endProposal(outcome !== 'refused');
         // Without a proposal, nothing else would start the slow command.

@@ -89,15 +89,16 @@ export class ServiceRounds implements Rounds {
       position,
       begin: (drafts) => waiting.begin(drafts, capacity),
       add: (drafts, envelope, hasBarriers) => waiting.add(drafts, envelope, hasBarriers),
-      finish: (drafts) => {
+      finish: (given) => {
+        const drafts = [...given];
         waiting.addCostly(drafts);
         offered = drafts.length;
         const calls = listCalls(replica, position, drafts, waiting, (command) =>
           this.#abandons(replica, command),
         );
-        if (calls.length > 0)
-          drafts.length = this.#replaceCalls(drafts, calls, this.#prepare(replica, calls, capacity));
-        kept = drafts.length;
+        const commands = calls.length === 0 ? [] : this.#prepare(replica, calls, capacity);
+        kept = this.#replaceCalls(drafts, calls, commands);
+        return drafts.slice(0, kept);
       },
       end: (outcome) => {
         const nextMs = waiting.end(outcome === 'appended' ? kept : 0, offered);

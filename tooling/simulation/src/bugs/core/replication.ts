@@ -59,9 +59,9 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         replace: '    const capacity = { entries: MAX_BATCH_ENTRIES, bytes: MAX_BATCH_BYTES };\n',
         also: [
           {
-            file: 'packages/raft/src/calls/proposals.ts',
-            find: '      (this.#forwardedBatches.length > 0 && !hasCapacity(this.#backlog.capacity));',
-            replace: '      limits.maxPendingBytes < 0;',
+            file: 'packages/raft/src/calls/forwarded-queue.ts',
+            find: '(!this.isEmpty && !hasCapacity(this.#backlog.capacity));',
+            replace: 'limits.maxPendingBytes < 0;',
           },
         ],
       },
