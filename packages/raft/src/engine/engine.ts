@@ -49,6 +49,7 @@ import {
   newCore,
   type Recovered,
 } from './state/core.ts';
+import { assertStep } from './state/invariants.ts';
 import { quorumValue } from './state/quorum.ts';
 import type { StalenessBound } from './state/substates.ts';
 import { prune, recordAnchor } from './sync-session/anchors.ts';
@@ -97,7 +98,7 @@ export class Engine {
     core.wall = wall;
     core.effects = [];
     core.cachedAppend = null;
-    const { role, term, leader } = core;
+    const { role, term, leader, vote, commit } = core;
     // Handle expired deadlines before the input, because the process may have been paused. A keepalive is the exception: it arrived
     // earlier, and is merely reported to the engine late.
     if (input.type === 'keepalive') recordKeepalive(core, input.peer, input.at);
@@ -107,6 +108,7 @@ export class Engine {
     acknowledge(core);
     flushWrites(core);
     flushOutbox(core);
+    assertStep(core, { term, vote, commit });
     if (role !== core.role || term !== core.term || leader !== core.leader) {
       core.effects.push({ type: 'role', role: core.role, term: core.term, leader: core.leader });
     }

@@ -6,6 +6,9 @@ import { makeAdjustable } from '../limits/adjustable.ts';
 import type { PointMutation, TextMutation } from './bug.ts';
 import { findMutationPoints, replaceAtPoint } from './mutation-points.ts';
 
+const ENGINE_FOLDER = 'packages/raft/src/engine/';
+const ASSERTIONS_FILE = `${ENGINE_FOLDER}state/invariants.ts`;
+
 /**
  * Returns the mutated sources by file.
  *
@@ -31,9 +34,19 @@ export function mutateSources(bug: TextMutation | PointMutation): ReadonlyMap<st
   return sources;
 }
 
-/** Loads the bug's packages from source from now on, with the bug planted. None of their modules may be imported yet. */
-export function plant(bug: TextMutation | PointMutation): void {
-  const sources = mutateSources(bug);
+/**
+ * Returns the sources with which a finder runs. The engine's own assertions are off for a bug in the engine, because they would stop the
+ * node before the finder could show that its check works.
+ */
+export function sourcesForSearch(bug: TextMutation | PointMutation): ReadonlyMap<string, string> {
+  const sources = new Map(mutateSources(bug));
+  if ([...sources.keys()].some((file) => file.startsWith(ENGINE_FOLDER)))
+    sources.set(ASSERTIONS_FILE, 'export function assertStep() {}\nexport function assertProgress() {}');
+  return sources;
+}
+
+/** Loads the packages of the changed files from source from now on, with the changes. None of their modules may be imported yet. */
+export function plant(sources: ReadonlyMap<string, string>): void {
   const byUrl = new Map([...sources].map(([file, source]) => [pathToFileURL(join(ROOT, file)).href, source]));
   loadFromSource([...byUrl.keys()]);
   registerHooks({

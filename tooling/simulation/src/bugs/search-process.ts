@@ -5,7 +5,7 @@
 import { enableCompileCache, registerHooks } from 'node:module';
 import type { SeededRun } from './bug.ts';
 import { loadList } from './catalogue.ts';
-import { plant } from './plant.ts';
+import { plant, sourcesForSearch } from './plant.ts';
 import type { SearchRequest, SeedProblem } from './search.ts';
 
 const { listFile, id, isPlanted, first, count } = JSON.parse(process.argv[2] ?? '') as SearchRequest;
@@ -14,7 +14,7 @@ if (typeof bug?.run !== 'function') throw new Error(`${listFile} has no bug ${id
 
 process.on('disconnect', () => process.exit(1));
 enableCompileCache();
-if (isPlanted) plant(bug);
+if (isPlanted) plant(sourcesForSearch(bug));
 const loadedFiles = new Set<string>();
 registerHooks({
   load: (url, context, next) => {

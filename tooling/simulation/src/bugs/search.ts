@@ -6,7 +6,7 @@ import { packageOf } from '../mutation/by-tests.ts';
 import { type TestFailure, TestRunner } from '../mutation/test-runner.ts';
 import type { Bug } from './bug.ts';
 import type { ListedBug } from './catalogue.ts';
-import { mutateSources } from './plant.ts';
+import { sourcesForSearch } from './plant.ts';
 
 const DEFAULT_MAX_SEEDS = 40;
 /** A search that takes this long is in an endless loop, even on a busy machine. */
@@ -92,7 +92,7 @@ export class BugSearch {
       return failure;
     };
     try {
-      const failure = await run(Object.fromEntries(mutateSources(bug)));
+      const failure = await run(Object.fromEntries(sourcesForSearch(bug)));
       if (failure === null) return notFound(`the tests of ${test} that match ${bug.symptom} pass`);
       if (!failure.isInTest) return notFound(`${test} fails outside its tests: ${failure.how}`);
       if (VITEST_TIMEOUT_PATTERN.test(failure.how)) return notFound(`${test} only times out: ${failure.how}`);

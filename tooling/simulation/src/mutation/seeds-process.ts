@@ -4,14 +4,14 @@
  */
 import { json } from 'node:stream/consumers';
 import '../limits/load.ts';
-import { plant } from '../bugs/plant.ts';
+import { mutateSources, plant } from '../bugs/plant.ts';
 import { takeBranchCounts } from './branch-counters.ts';
 import { instrumentSources } from './instrumented-sources.ts';
 import type { SeedJob, SeedResult } from './seed-runner.ts';
 
 const { change, seeds } = (await json(process.stdin)) as SeedJob;
 if (change === null) instrumentSources();
-else plant({ id: 'drawn', ...change });
+else plant(mutateSources({ id: 'drawn', ...change }));
 const { draw } = await import('../run/plan.ts');
 const { runPlan } = await import('../run/run-plan.ts');
 print({ seed: null, violation: null, digest: '', coverage: takeBranchCounts() });

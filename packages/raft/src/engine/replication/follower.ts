@@ -1,4 +1,4 @@
-import { type Cursor, type Index, type MemberKey, sameCursor, type Term } from '@smalti/core';
+import { type Cursor, type Entry, type Index, type MemberKey, sameCursor, type Term } from '@smalti/core';
 import { recordLeaderLogEnd } from '../elections/doubt.ts';
 import { becomeFollower } from '../elections/election.ts';
 import { isSteady, judgeSilence } from '../elections/steady-follower.ts';
@@ -52,7 +52,10 @@ function rejectAppend(core: Core, to: MemberKey, prev: Index, hint: Cursor): voi
 
 /** Accepts an append whose `prev` entry is in our log. */
 function acceptAppend(core: Core, message: Pick<Append, 'prev' | 'entries' | 'commit'>): void {
-  appendNewEntries(core, message);
+  if (!appendNewEntries(core, message)) {
+    emitLogLine(core, 'warn', `rejected entries from ${core.leader} that do not continue this node's log`);
+    return;
+  }
   const end = (message.prev.index + message.entries.length) as Index;
   if (end > core.verified) core.verified = end;
   core.ackOwed = true;
@@ -83,17 +86,20 @@ function findConflictHint(core: Core, prev: Cursor): Cursor | null {
   return core.log.lastWithTermAtMost((prev.index - 1) as Index, prev.term);
 }
 
-function appendNewEntries(core: Core, message: Pick<Append, 'entries'>): void {
+/** Returns false if the first new entry does not follow ours. A `prev` entry that is compacted here could not be checked earlier. */
+function appendNewEntries(core: Core, { prev, entries }: Pick<Append, 'prev' | 'entries'>): boolean {
   const { log } = core;
-  for (const [i, entry] of message.entries.entries()) {
+  for (const [i, entry] of entries.entries()) {
     if (entry.index <= log.base.index) continue;
-    if (entry.index <= log.last.index) {
-      if (log.termAt(entry.index) === entry.term) continue;
-      stageTruncation(core, entry.index);
-    }
-    stageEntries(core, message.entries.slice(i));
-    return;
+    if (entry.index <= log.last.index && /* mark: held-term */ log.termAt(entry.index) === entry.term)
+      continue;
+    const before = i === 0 ? prev : (entries[i - 1] as Entry);
+    if (/* mark: term-before-new */ log.termAt(before.index) !== before.term) return false;
+    if (entry.index <= log.last.index) stageTruncation(core, entry.index);
+    stageEntries(core, entries.slice(i));
+    break;
   }
+  return true;
 }
 
 /** Opens or continues a sync session for committed entries that the leader does not have in memory. */

@@ -7,7 +7,7 @@ export interface Progress {
   match: Index;
   /** When `match` last rose, or else when tracking began. */
   matchedAt: number;
-  /** The next index to send. */
+  /** The next index to send. Invariant: `match < next <= log.last.index + 1`. */
   next: Index;
   /**
    * - `probe`: the point where the logs match is unknown, so one append is in flight at a time.
@@ -17,7 +17,7 @@ export interface Progress {
   mode: 'probe' | 'replicate' | 'catch-up';
   /**
    * In `catch-up`: the catch-up request's id (`ticket`) and target, the start of its term table, and whether the follower is behind our
-   * log's base.
+   * log's base. Invariant: it is null exactly in the other modes.
    */
   catchUp: {
     readonly ticket: number;
@@ -25,7 +25,7 @@ export interface Progress {
     readonly since: Index;
     readonly anchored: boolean;
   } | null;
-  /** In `probe`: the last index that the probe in flight carries, or its `prev` index if it is empty. */
+  /** In `probe`: the last index that the probe in flight carries, or its `prev` index if it is empty. Invariant: it is null in the other modes. */
   probeIndex: { readonly end: Index } | null;
   /**
    * In `catch-up`: true if committed entries remain to be sent, and the next append waits for a heartbeat reply. The follower only
@@ -34,6 +34,7 @@ export interface Progress {
   awaitsHeartbeat: boolean;
   /** The last index and the size of each unacknowledged append. */
   inflight: { last: Index; bytes: number }[];
+  /** The total size of those appends. Invariant: it is 0 exactly if there are none. */
   inflightBytes: number;
   /** True for an observer. No quorum includes it, so its messages may be delayed and batched. */
   isObserver: boolean;
@@ -49,7 +50,7 @@ export interface Progress {
   round: number;
   /** The value of `round` when the newest round began. */
   roundBefore: number;
-  /** The commit index last sent to the peer. */
+  /** The commit index last sent to the peer. Invariant: `sentCommit <= commit`. */
   sentCommit: Index;
   /**
    * The oldest unanswered heartbeat, and how far this leader had sent entries before that heartbeat. Those entries must have arrived by

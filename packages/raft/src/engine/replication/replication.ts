@@ -6,6 +6,7 @@ import type { Append, AppendReply, Heartbeat, HeartbeatReply } from '../messages
 import { beginRound, confirmRounds, freshnessFor } from '../reads/freshness.ts';
 import { confirmReads, forgetReadsOf, forgetRemoteReads, startRound } from '../reads/reads.ts';
 import { type Core, emitLogLine, send } from '../state/core.ts';
+import { assertProgress } from '../state/invariants.ts';
 import { isObserver } from '../state/quorum.ts';
 import { handleCatchUpTicket, isBehindLogBase, sendCatchUp } from '../sync-session/catch-up.ts';
 import { recordClockBounds } from '../time/calendar.ts';
@@ -115,6 +116,7 @@ function sendDelayed(core: Core, to: MemberKey, progress: Progress): void {
 
 /** Sends one follower its missing entries: a single append in `probe`, and otherwise up to its in-flight limit. */
 export function sendAppends(core: Core, to: MemberKey, progress: Progress, atOnce = false): void {
+  assertProgress(core, progress);
   if (!progress.bonded || progress.pendingReadTicket !== null) return;
   if (progress.mode === 'probe') {
     if (progress.probeIndex === null) sendNextAppend(core, to, progress);
@@ -357,7 +359,8 @@ export function handleHeartbeatReply(core: Core, from: MemberKey, message: Heart
     const { probeIndex } = progress;
     if (probeIndex !== null && probeIndex === pendingHeartbeat.asked) {
       // The probe either arrived before this heartbeat and is waiting for the disk, or was lost and must be resent.
-      if (message.received >= probeIndex.end) streamFrom(progress, (message.received + 1) as Index);
+      const received = Math.max(progress.match, Math.min(message.received, core.log.last.index));
+      if (message.received >= probeIndex.end) streamFrom(progress, (received + 1) as Index);
       else progress.probeIndex = null;
     }
   } else if (message.received + 1 < pendingHeartbeat.next) {

@@ -106,7 +106,10 @@ export interface WaitingRead {
   readonly id: number;
 }
 
-/** The state of an engine, shared by the modules in this folder. Only they change it, and only during a step. */
+/**
+ * The state of an engine, shared by the modules in this folder. Only they change it, and only during a step. The invariants of the fields
+ * hold between two steps, and `invariants.ts` asserts them.
+ */
 export interface Core {
   readonly options: EngineOptions;
   readonly random: SeededRandom;
@@ -114,16 +117,21 @@ export interface Core {
   wall: number;
   effects: Effect[];
 
+  /** Invariant: `base.index <= last.index`. On the leader, `last.term === term`. */
   log: EngineLog;
   /** The newest agreed checkpoint that is completely stored on this node. */
   anchor: Anchor | null;
+  /** Invariant: the term never decreases. */
   term: Term;
+  /** The vote in this term. Invariant: once set, it changes only with the term. A candidate and the leader have voted for themselves. */
   vote: MemberKey | null;
+  /** True while this node may have lost entries that it acknowledged. */
   doubt: boolean;
   /** While this node is in doubt (may have lost acknowledged entries): the peers that reported a rollback of its data directory. */
   readonly rollbackReporters: Set<MemberKey>;
   /** Until this time, this node's votes are marked as doubtful (see `doubt.ts`) while any voter is not connected. */
   readonly awaitsVotersUntil: number;
+  /** Invariant: the commit index never decreases, and `commit <= disk.durable`. */
   commit: Index;
   lastStamp: number;
   timeReference: TimeReference;
@@ -139,6 +147,7 @@ export interface Core {
   committedStamp: number;
 
   role: EngineRole;
+  /** The leader of this term, if known. Invariant: it is this node exactly if `role` is `leader`, and null during a campaign. */
   leader: MemberKey | null;
   /** When a follower or candidate campaigns next. */
   electionAt: number;
@@ -161,21 +170,25 @@ export interface Core {
   keepalivePeers: Set<MemberKey>;
 
   disk: {
+    /** The sequence number of the newest submitted write. */
     seq: number;
+    /** The unfinished writes, oldest first. Invariant: `pending.length === seq - durableSeq`. */
     pending: PendingWrite[];
-    /** Entries up to here are on disk. */
+    /** Entries up to here are on disk. Invariant: `commit <= durable <= log.last.index`. */
     durable: Index;
+    /** The sequence number of the newest write that has completed or was discarded. */
     durableSeq: number;
     /** How long the last completed write took. */
     lastWriteMs: number;
-    /** The sequence number of the write that holds the newest term and vote. No message is sent before that write is on disk. */
+    /** The sequence number of the write that holds the newest term and vote. No message is sent before that write is on disk. Invariant: `hardSeq <= seq`. */
     hardSeq: number;
     hardDirty: boolean;
     /** True if the doubt flag (possible log loss) or the commit index has changed and needs a separate disk write. */
     softDirty: boolean;
+    /** The changes of the log that this step will write. Invariant: there are none between steps. */
     staged: { truncateFrom: Index | null; entries: import('@smalti/core').Entry[] };
     full: boolean;
-    /** The newest term that is known to be on disk. */
+    /** The newest term that is known to be on disk. Invariant: it is at most the current term, and on the leader equal to it. */
     term: Term;
     /** Completions of writes up to this sequence number are ignored. */
     void: number;
@@ -184,10 +197,10 @@ export interface Core {
 
   /**
    * The votes for this node in the current term, which count until `expiresAt`. The ballot opens when a candidate's own vote is on
-   * disk, and survives only the step to pre-candidate.
+   * disk, and survives only the step to pre-candidate. Invariant: it is null on a follower and on the leader.
    */
   ballot: { readonly votes: Votes; readonly expiresAt: number } | null;
-  /** Pre-candidate only: the pre-votes for the next term, or null if this node has abandoned them. They never count as votes. */
+  /** The pre-votes for the next term, or null if this node has abandoned them. They never count as votes. Invariant: only a pre-candidate has any. */
   preVotes: Votes | null;
   /** The voters that granted the pre-vote for this node's latest election. They were alive then, so their votes are worth waiting for. */
   supporters: Set<MemberKey>;
@@ -205,16 +218,16 @@ export interface Core {
   acked: Index;
   ackOwed: boolean;
   doubtEnds: { term: Term; index: Index } | null;
-  /** Follower only: the open sync session. */
+  /** The open sync session. Invariant: the leader has none. */
   session: SyncSessionState | null;
   /** The number of sync sessions so far. */
   syncSessionCount: number;
 
-  /** Leader only: the replication progress of each peer. */
+  /** The replication progress of each peer. Invariant: it is empty except on the leader. */
   peers: Map<MemberKey, Progress>;
   /**
    * The index of our first entry in this term. Older entries are not committed by counting replicas, and reads wait until this first
-   * entry is committed.
+   * entry is committed. Invariant: on the leader, `termStart <= log.last.index`.
    */
   termStart: Index;
   heartbeatAt: number;
@@ -228,10 +241,11 @@ export interface Core {
   cachedAppend: { next: Index; message: Append } | null;
   lastTicket: number;
   reads: {
+    /** The reads that wait for the next heartbeat round. Invariant: only the leader has any. */
     waiting: WaitingRead[];
-    /** The heartbeat round in flight, and the read index for the reads that it confirms. */
+    /** The heartbeat round in flight, and the read index for the reads that it confirms. Invariant: only the leader has one, and `index >= termStart`. */
     asked: { round: number; at: number; index: Index; stamp: number; reads: WaitingRead[] } | null;
-    /** Follower only: the unanswered ReadIndex requests, with the time of each. */
+    /** The unanswered ReadIndex requests, with the time of each. Invariant: the leader has none. */
     remote: Map<number, number>;
     /** Follower only: true if the leader's last ReadIndex reply took longer than an election timeout. */
     isSlow: boolean;
@@ -249,7 +263,7 @@ export interface Core {
   readonly stalled: Set<MemberKey>;
   /** True while this node must not campaign. */
   suspended: boolean;
-  /** Leader only: the leadership transfer in progress. Proposals are refused meanwhile. */
+  /** The leadership transfer in progress. Proposals are refused meanwhile. Invariant: only the leader has one, and `to` is another node. */
   transfer: { readonly to: MemberKey; readonly until: number; isTimeoutNowSent: boolean } | null;
   readonly slowness: Slowness;
   /** Leader only: the index of the last configuration whose commit has been handled in this term. */

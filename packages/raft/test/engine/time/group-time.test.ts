@@ -170,6 +170,9 @@ describe('a jump of group time', () => {
       type: 'heartbeat-reply',
       term: 2 as Term,
       round: 0,
+      match: 0,
+      received: 0,
+      session: 0,
       clock: TRUE_WALL_MS + harness.now,
     } as Message);
     expect(Math.abs(groupTimeLeadMs(harness))).toBeLessThan(2);

@@ -92,9 +92,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
       },
       'divergent-suffix-kept': {
         what: 'H1: An entry with another term at the same index is treated as the same entry',
-        file: 'packages/raft/src/engine/replication/follower.ts',
-        find: '      if (log.termAt(entry.index) === entry.term) continue;\n      stageTruncation(core, entry.index);',
-        replace: '      continue;',
+        marks: { 'held-term': 'entry.term', 'term-before-new': 'before.term' },
       },
       'no-join-check': {
         what: 'Raft §5.3: Entries are appended without checking their predecessor',
@@ -134,9 +132,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     {
       'cut-without-proof': {
         what: 'H36: Matching entries are truncated, and fetched from the leader again',
-        file: 'packages/raft/src/engine/replication/follower.ts',
-        find: '      if (log.termAt(entry.index) === entry.term) continue;\n      stageTruncation(core, entry.index);',
-        replace: '      stageTruncation(core, entry.index);',
+        marks: { 'held-term': 'undefined' },
       },
     },
   ),
