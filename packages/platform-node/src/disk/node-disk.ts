@@ -31,8 +31,8 @@ export interface NodeDiskOptions {
    * pool does not delay the disk.
    *
    * - `pool`: in the libuv thread pool, behind the application's own jobs. This saves the thread's memory, and is the default with `readOnly`.
-   * - `inline`: `writeAndSync` waits on the main thread, and other calls in the pool. On a fast device a sync takes about half the time
-   * (measured: 0.11 ms instead of 0.19 ms), but a slow device blocks the whole process, including heartbeats.
+   * - `inline`: `writeAndSync` waits on the main thread, and other calls in the pool. On a fast device a sync
+   *   ends sooner, but a slow device blocks the whole process, including heartbeats.
    */
   readonly sync?: SyncMode;
   /** Creates the directory and its parents if needed. The default is true, or false with `readOnly`. */
