@@ -11,6 +11,7 @@ export interface SyncStatus {
     readonly strategy: string;
     /** Set when `strategy` has delegated the session, as `auto-sync` does. It names the chosen strategy, such as `snapshot-sync`. */
     readonly chosenStrategy?: string;
+    /** The number of this sync session since the node started. It is unrelated to the epochs of an archive. */
     readonly epoch: number;
     /** The session's start time, in milliseconds on the monotonic clock. */
     readonly since: number;

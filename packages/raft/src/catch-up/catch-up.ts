@@ -90,11 +90,11 @@ export class CatchUp {
   }
 
   /** Ends the catch-up episode, because the Raft engine has ended the episode's sync session. */
-  endEpisode(epoch: number, why: SessionEnd): void {
-    if (this.#episode?.engineSession.epoch !== epoch) return;
+  endEpisode(sessionNumber: number, why: SessionEnd): void {
+    if (this.#episode?.engineSession.sessionNumber !== sessionNumber) return;
     const { logger } = this.#host.port.platform;
     if (this.#session !== null) {
-      logger.info(`the ${this.#session.strategy} sync session ended: ${why}`, { epoch, why });
+      logger.info(`the ${this.#session.strategy} sync session ended: ${why}`, { epoch: sessionNumber, why });
       const { fetched } = this.#session;
       if (why !== 'disk-full' && fetched.bytes > 0) this.#last = fetched;
     }
@@ -216,7 +216,7 @@ export class CatchUp {
     this.#session = session;
     const { logger } = this.#host.port.platform;
     logger.info(`starting a ${candidate.codecs.name} sync session`, {
-      epoch: engineSession.epoch,
+      epoch: engineSession.sessionNumber,
       position: position.index,
     });
     session.begin(
@@ -251,7 +251,7 @@ export class CatchUp {
       this.#failure = null;
       this.#failedRounds = 0;
       logger.info(`the ${strategy} sync session finished`, {
-        epoch: engineSession.epoch,
+        epoch: engineSession.sessionNumber,
         at: ending.done.index,
       });
       return;

@@ -11,11 +11,11 @@ type SessionDriver = Pick<
 >;
 
 /**
- * Connects one sync session, identified by its epoch, to the Raft driver. This object remains safe to use after the engine has ended
+ * Connects one sync session, identified by its number, to the Raft driver. This object remains safe to use after the engine has ended
  * that session.
  */
 export class DrivenSession implements EngineSession {
-  readonly epoch: number;
+  readonly sessionNumber: number;
   readonly #driver: SessionDriver;
   readonly #installer: Pick<Installer, 'beginEarlyLoad' | 'install'> | null;
   /** The last view of the sync session, which is kept after the session has ended. */
@@ -36,7 +36,7 @@ export class DrivenSession implements EngineSession {
     advanced: (hasFetched: boolean) => void = () => {},
   ) {
     this.#onAdvanced = advanced;
-    this.epoch = view.epoch;
+    this.sessionNumber = view.sessionNumber;
     this.#driver = driver;
     this.#installer = installer;
     this.#view = view;
@@ -45,20 +45,28 @@ export class DrivenSession implements EngineSession {
 
   get view(): SessionView {
     const { syncSession } = this.#driver;
-    if (syncSession?.epoch === this.epoch) this.#view = syncSession;
+    if (syncSession?.sessionNumber === this.sessionNumber) this.#view = syncSession;
     return this.#view;
   }
 
   isDurable(index: Index): boolean {
-    return this.#driver.syncSession?.epoch === this.epoch && index <= this.#driver.durable;
+    return this.#driver.syncSession?.sessionNumber === this.sessionNumber && index <= this.#driver.durable;
   }
 
   append(entries: readonly Entry[]): string | null {
-    return this.#driver.submitSessionRequest({ type: 'session-append', epoch: this.epoch, entries });
+    return this.#driver.submitSessionRequest({
+      type: 'session-append',
+      sessionNumber: this.sessionNumber,
+      entries,
+    });
   }
 
   setCommitted(at: Cursor): string | null {
-    return this.#driver.submitSessionRequest({ type: 'session-commit', epoch: this.epoch, at });
+    return this.#driver.submitSessionRequest({
+      type: 'session-commit',
+      sessionNumber: this.sessionNumber,
+      at,
+    });
   }
 
   progressed(hasFetched = false): void {
@@ -69,7 +77,11 @@ export class DrivenSession implements EngineSession {
   /** A paged sole voter fetches from its learners between two of its own terms, and the next election would end the session. */
   #postponeCampaign(): void {
     if (!this.#isPaged || votersOf(this.#driver.configuration).length !== 1) return;
-    this.#driver.step({ type: 'session-progress', epoch: this.epoch, isInstalling: this.#isInstalling });
+    this.#driver.step({
+      type: 'session-progress',
+      sessionNumber: this.sessionNumber,
+      isInstalling: this.#isInstalling,
+    });
   }
 
   beginEarlyLoad(anchor: Anchor): ExpectedCheckpoint | null {
@@ -84,7 +96,7 @@ export class DrivenSession implements EngineSession {
       this.#setInstalling(false);
       done(error);
     };
-    const refusal = this.#installer.install(this.epoch, anchor, ended, () => {
+    const refusal = this.#installer.install(this.sessionNumber, anchor, ended, () => {
       progressed();
       this.progressed();
     });
@@ -99,6 +111,10 @@ export class DrivenSession implements EngineSession {
   }
 
   finish(at: Cursor): string | null {
-    return this.#driver.submitSessionRequest({ type: 'session-finish', epoch: this.epoch, at });
+    return this.#driver.submitSessionRequest({
+      type: 'session-finish',
+      sessionNumber: this.sessionNumber,
+      at,
+    });
   }
 }

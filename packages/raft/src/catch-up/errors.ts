@@ -25,10 +25,15 @@ export function revokedError(strategy: string, owner: string, use: string): Smal
 }
 
 /** The error for a failed session. */
-export function cannotSyncError(strategy: string, epoch: number, why: string, cause?: unknown): SmaltiError {
+export function cannotSyncError(
+  strategy: string,
+  sessionNumber: number,
+  why: string,
+  cause?: unknown,
+): SmaltiError {
   return new SmaltiError('CANNOT_SYNC', `${strategy}: ${why}`, {
     retryable: true,
     cause,
-    details: { strategy, epoch },
+    details: { strategy, epoch: sessionNumber },
   });
 }

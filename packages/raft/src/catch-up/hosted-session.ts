@@ -231,7 +231,7 @@ export class HostedSession {
   }
 
   get status(): SyncStatus['session'] {
-    const { epoch, position, ceiling, end: verified, keptBytes } = this.#engineSession.view;
+    const { sessionNumber: epoch, position, ceiling, end: verified, keptBytes } = this.#engineSession.view;
     const { name: strategy } = this.#codecs;
     const [since, progress] = [this.#startedAt, this.#progress];
     const chosen = this.#chosenStrategy === null ? {} : { chosenStrategy: this.#chosenStrategy };
@@ -375,7 +375,7 @@ export class HostedSession {
     if (this.#isEnded) return;
     // Progress made in this event loop turn still resets the backoff.
     this.#checkProgress();
-    const failed = cannotSyncError(this.#codecs.name, this.#engineSession.epoch, why, cause);
+    const failed = cannotSyncError(this.#codecs.name, this.#engineSession.sessionNumber, why, cause);
     this.stop();
     this.#owner.ended({ failed });
   }

@@ -19,12 +19,12 @@ import type { GroupContext } from '../context/context.ts';
 import type { SessionView } from '../engine/view.ts';
 
 /**
- * The Raft engine's interface to one sync session, which is identified by its epoch. A refused request returns a reason and changes
+ * The Raft engine's interface to one sync session, which is identified by its number. A refused request returns a reason and changes
  * nothing. After the session has ended, every request is refused.
  */
 export interface EngineSession {
   /** Identifies the session. It counts the sessions since this node joined the group. */
-  readonly epoch: number;
+  readonly sessionNumber: number;
   /** The engine's current view of the sync session, or the last view if the session has ended. */
   readonly view: SessionView;
   /** Returns true if the entries up to `index` are on disk and the session is still open. */
@@ -112,8 +112,8 @@ export interface SyncPort extends Pick<GroupContext, 'platform' | 'applied' | 'w
   readonly timing: SyncTiming;
   /** The maximum size of an envelope's `bytes`. */
   readonly maxMessageBytes: number;
-  /** Returns the open session if it has this epoch, or null if that session has ended. */
-  engineSession(epoch: number): EngineSession | null;
+  /** Returns the open session if it has this number, or null if that session has ended. */
+  engineSession(sessionNumber: number): EngineSession | null;
   committed(): Cursor;
   /** Returns the last known leader, or null. */
   leader(): PeerId | null;

@@ -89,7 +89,10 @@ export class SessionRequests {
     }
     const why = this.#engineSession.append(entries);
     if (why !== null) {
-      throw refusedError(strategy, why, { epoch: this.#engineSession.epoch, index: entries[0]?.index });
+      throw refusedError(strategy, why, {
+        epoch: this.#engineSession.sessionNumber,
+        index: entries[0]?.index,
+      });
     }
     this.#pendingAppends.push({ last: last.index, entries: entries.length, bytes, answers: [answer] });
   }
@@ -116,7 +119,9 @@ export class SessionRequests {
     const why = this.#install(given, onInstalled);
     if (why === null) return;
     const error =
-      typeof why === 'string' ? refusedError(strategy, why, { epoch: this.#engineSession.epoch }) : why;
+      typeof why === 'string'
+        ? refusedError(strategy, why, { epoch: this.#engineSession.sessionNumber })
+        : why;
     instance.post(() => onInstalled(error));
   }
 

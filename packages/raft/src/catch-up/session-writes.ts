@@ -161,7 +161,7 @@ export class SessionWrites {
     const term = this.#termAt(entry.index);
     if (term === undefined) {
       throw refusedError(this.#strategyName, `no leader has announced the term of entry ${entry.index}`, {
-        epoch: this.#engineSession.epoch,
+        epoch: this.#engineSession.sessionNumber,
         index: entry.index,
         untold: true,
       });
@@ -203,7 +203,7 @@ export class SessionWrites {
   }
 
   #refusalError(reason: string, index?: Index): SmaltiError {
-    const { epoch } = this.#engineSession;
+    const epoch = this.#engineSession.sessionNumber;
     return refusedError(this.#strategyName, reason, index === undefined ? { epoch } : { epoch, index });
   }
 }

@@ -228,9 +228,9 @@ export class SyncHost {
     if (!this.#closed) this.#catchUp.buffered(position, count, bytes);
   }
 
-  /** Called when the engine has ended the session of this epoch. */
-  sessionOver(epoch: number, why: SessionEnd): void {
-    if (!this.#closed) this.#catchUp.endEpisode(epoch, why);
+  /** Called when the engine has ended the session of this number. */
+  sessionOver(sessionNumber: number, why: SessionEnd): void {
+    if (!this.#closed) this.#catchUp.endEpisode(sessionNumber, why);
   }
 
   /** Returns the index up to which all strategies allow compaction, or null if they allow none. */
@@ -289,7 +289,7 @@ export class SyncHost {
   #dispatch(event: SyncSessionEvent): void {
     switch (event.type) {
       case 'session-opened': {
-        const engineSession = this.#port.engineSession(event.epoch);
+        const engineSession = this.#port.engineSession(event.sessionNumber);
         if (engineSession !== null) this.openSession(engineSession, event.ceiling, event.entries);
         return;
       }
@@ -300,7 +300,7 @@ export class SyncHost {
         this.buffered(event.position, event.count, event.bytes);
         return;
       case 'session-over':
-        this.sessionOver(event.epoch, event.why);
+        this.sessionOver(event.sessionNumber, event.why);
         return;
     }
   }

@@ -68,18 +68,18 @@ export class Installer {
   }
 
   /**
-   * Starts an install for the sync session with this epoch. That session's leader announced the checkpoint. Returns the reason for a
+   * Starts an install for the sync session with this number. That session's leader announced the checkpoint. Returns the reason for a
    * refusal, or null. If it returns null, `done` is called once unless the session ends first. A missing or damaged chunk gives
    * `SYNC_REFUSED` with `details.part`; other errors are passed on. A refused install leaves the state unchanged. `progressed` is
    * called for each chunk that is read, and while the store checks the checkpoint.
    */
   install(
-    epoch: number,
+    sessionNumber: number,
     anchor: Anchor,
     done: (error: SmaltiError | null) => void,
     progressed?: () => void,
   ): string | null {
-    const refusal = this.#refusalReason(epoch, anchor);
+    const refusal = this.#refusalReason(sessionNumber, anchor);
     if (refusal !== null) return refusal;
     this.#busy = true;
     const { store, clock } = this.#deps;
@@ -91,11 +91,12 @@ export class Installer {
       renewAt = clock.now() + LEASE_MS / 4;
       lease.renew(clock.now() + LEASE_MS);
     };
-    run(this.#installSteps(epoch, anchor, onRead), (error) => {
+    run(this.#installSteps(sessionNumber, anchor, onRead), (error) => {
       lease.release();
       this.#busy = false;
       if (error?.code === 'STORAGE_FAILED') this.#deps.fault(error as SmaltiError);
-      if (!this.#isSessionOver(epoch)) done(error === null ? null : toChunkRefusal(error as SmaltiError));
+      if (!this.#isSessionOver(sessionNumber))
+        done(error === null ? null : toChunkRefusal(error as SmaltiError));
     });
     return null;
   }
@@ -150,7 +151,7 @@ export class Installer {
     this.#earlyLoad?.stop();
   }
 
-  *#installSteps(epoch: number, anchor: Anchor, onRead: () => void): Steps<void> {
+  *#installSteps(sessionNumber: number, anchor: Anchor, onRead: () => void): Steps<void> {
     const { store, applier, views, driver } = this.#deps;
     const wasPaused = applier.paused;
     let loaded: LoadedCheckpoint | null = null;
@@ -158,20 +159,20 @@ export class Installer {
     let isPaused = views !== undefined;
     if (isPaused) applier.pause();
     try {
-      yield* this.#checkDamagedChunks(anchor, () => this.#isSessionOver(epoch));
-      loaded = yield* this.#load(epoch, anchor, onRead);
+      yield* this.#checkDamagedChunks(anchor, () => this.#isSessionOver(sessionNumber));
+      loaded = yield* this.#load(sessionNumber, anchor, onRead);
       const manifest = createManifest(loaded);
       checkStoreSupports(store, manifest.format);
-      this.#checkCheckpoint(epoch, loaded);
+      this.#checkCheckpoint(sessionNumber, loaded);
       yield* call<void>((done) => store.commit(manifest, done, onRead));
       if (isContinuedByLog(driver, anchor.at)) yield* this.#findSkips(loaded);
-      this.#checkCheckpoint(epoch, loaded);
+      this.#checkCheckpoint(sessionNumber, loaded);
       // No entry may be applied to the old state once the log is reset.
       isPaused = true;
       applier.pause();
       if (views !== undefined && isContinuedByLog(driver, anchor.at))
         driver.step({ type: 'end-repair', cancels: false });
-      else yield* this.#resetLog(epoch, loaded);
+      else yield* this.#resetLog(sessionNumber, loaded);
     } catch (error) {
       if (isPaused && !wasPaused) applier.resume();
       if (loaded !== null) discardState(loaded);
@@ -195,14 +196,14 @@ export class Installer {
     throw new SmaltiError('SYNC_REFUSED', text, { details: { part, parts } });
   }
 
-  *#load(epoch: number, anchor: Anchor, onRead: () => void): Steps<LoadedCheckpoint> {
+  *#load(sessionNumber: number, anchor: Anchor, onRead: () => void): Steps<LoadedCheckpoint> {
     const deps = this.#deps;
     const get: SnapshotStore['get'] = (name, done) => {
       onRead();
       deps.store.get(name, done);
     };
     const reader = new CheckpointReader({ ...deps, store: { get } }, anchor, () =>
-      this.#isSessionOver(epoch),
+      this.#isSessionOver(sessionNumber),
     );
     const early =
       this.#earlyLoad?.anchor.root === anchor.root ? yield* this.#earlyLoad.takeResult(onRead) : null;
@@ -210,9 +211,9 @@ export class Installer {
     return early ?? (yield* loadSteps(reader, anchor, deps.machine, deps));
   }
 
-  *#resetLog(epoch: number, { anchor, configuration, root }: LoadedCheckpoint): Steps<void> {
+  *#resetLog(sessionNumber: number, { anchor, configuration, root }: LoadedCheckpoint): Steps<void> {
     yield* call<void>((done) => {
-      const why = this.#deps.driver.install(epoch, anchor, configuration, root.time, (error) =>
+      const why = this.#deps.driver.install(sessionNumber, anchor, configuration, root.time, (error) =>
         done(error, undefined),
       );
       if (why !== null) done(new SmaltiError('SYNC_REFUSED', why), undefined);
@@ -228,26 +229,28 @@ export class Installer {
     applier.resume();
   }
 
-  #checkCheckpoint(epoch: number, { anchor, genesisEntry: { genesis } }: LoadedCheckpoint): void {
+  #checkCheckpoint(sessionNumber: number, { anchor, genesisEntry: { genesis } }: LoadedCheckpoint): void {
     const { cluster } = this.#deps.genesisEntry.genesis;
     const isOurs = genesis.cluster === cluster;
     const why = isOurs
-      ? this.#refusalIgnoringBusy(epoch, anchor)
+      ? this.#refusalIgnoringBusy(sessionNumber, anchor)
       : `the checkpoint at ${showCursor(anchor.at)} belongs to cluster ${genesis.cluster}`;
     if (why !== null) throw new SmaltiError('SYNC_REFUSED', why);
   }
 
-  #refusalReason(epoch: number, anchor: Anchor): string | null {
-    return this.#busy ? 'an install is already in progress' : this.#refusalIgnoringBusy(epoch, anchor);
+  #refusalReason(sessionNumber: number, anchor: Anchor): string | null {
+    return this.#busy
+      ? 'an install is already in progress'
+      : this.#refusalIgnoringBusy(sessionNumber, anchor);
   }
 
-  #refusalIgnoringBusy(epoch: number, anchor: Anchor): string | null {
+  #refusalIgnoringBusy(sessionNumber: number, anchor: Anchor): string | null {
     if (this.#closed) return 'the group was closed';
-    return this.#deps.driver.mayInstall(epoch, anchor) ?? this.#deps.refusal(anchor);
+    return this.#deps.driver.mayInstall(sessionNumber, anchor) ?? this.#deps.refusal(anchor);
   }
 
-  #isSessionOver(epoch: number): boolean {
-    return this.#closed || this.#deps.driver.syncSession?.epoch !== epoch;
+  #isSessionOver(sessionNumber: number): boolean {
+    return this.#closed || this.#deps.driver.syncSession?.sessionNumber !== sessionNumber;
   }
 }
 

@@ -46,8 +46,8 @@ interface LagSample {
 }
 
 interface Fetch {
-  /** The epoch of the sync session. */
-  readonly epoch: number;
+  /** The number of the sync session. */
+  readonly sessionNumber: number;
   /** The index of the oldest checkpoint that the session may install. */
   readonly index: Index;
   /** Set while applying waits for the fetch. */
@@ -134,7 +134,7 @@ export class ReplayLag {
     if (session === null) return;
     const { index } = anchor.at;
     const hold = this.#deps.isOnline() ? null : { steps: this.#deps.syncSteps(), idleChecks: 0 };
-    this.#fetch = { epoch: session.epoch, index, hold };
+    this.#fetch = { sessionNumber: session.sessionNumber, index, hold };
     this.#checkTimer.schedule();
     context.note(
       'info',
@@ -146,7 +146,10 @@ export class ReplayLag {
     const { driver, applier, context, skipsInLog } = this.#deps;
     const session = driver.syncSession;
     // A quarantine takes the session over for its repair.
-    if (session?.epoch !== fetch.epoch || /* mark: repair-keeps-session */ this.#deps.isQuarantined()) {
+    if (
+      session?.sessionNumber !== fetch.sessionNumber ||
+      /* mark: repair-keeps-session */ this.#deps.isQuarantined()
+    ) {
       this.#endFetch(fetch);
       return;
     }

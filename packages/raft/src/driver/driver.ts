@@ -380,8 +380,8 @@ export class Driver implements Consensus {
   }
 
   /** Returns why the sync session may not install the checkpoint, or null. */
-  mayInstall(epoch: number, anchor: Anchor): string | null {
-    return this.#closed ? STOPPED_REASON : this.#engine.mayInstall(epoch, anchor);
+  mayInstall(sessionNumber: number, anchor: Anchor): string | null {
+    return this.#closed ? STOPPED_REASON : this.#engine.mayInstall(sessionNumber, anchor);
   }
 
   /**
@@ -392,7 +392,7 @@ export class Driver implements Consensus {
    * @param done called when the reset has failed, or is durable and the checkpoint's entry is committed.
    */
   install(
-    epoch: number,
+    sessionNumber: number,
     anchor: Anchor,
     configuration: Entry,
     stamp: number,
@@ -401,7 +401,7 @@ export class Driver implements Consensus {
     this.#onResetDurable = done;
     const refusal = this.submitSessionRequest({
       type: 'session-install',
-      epoch,
+      sessionNumber,
       anchor,
       configuration,
       stamp,

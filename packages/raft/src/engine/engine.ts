@@ -201,8 +201,8 @@ export class Engine {
   }
 
   /** Returns why the sync session may not install the checkpoint now, or null. */
-  mayInstall(epoch: number, anchor: Anchor): string | null {
-    return installRefusal(this.#core, epoch, anchor);
+  mayInstall(sessionNumber: number, anchor: Anchor): string | null {
+    return installRefusal(this.#core, sessionNumber, anchor);
   }
 
   /** Returns group time for the given clock readings. On a follower it is an estimate. */
@@ -301,20 +301,20 @@ export class Engine {
         handlePeerUnbonded(core, input.peer, input.departed);
         return;
       case 'session-append':
-        this.#answerSession(appendCommitted(core, input.epoch, input.entries));
+        this.#answerSession(appendCommitted(core, input.sessionNumber, input.entries));
         return;
       case 'session-commit':
-        this.#answerSession(commitInSession(core, input.epoch, input.at));
+        this.#answerSession(commitInSession(core, input.sessionNumber, input.at));
         return;
       case 'session-finish':
-        this.#answerSession(finishSession(core, input.epoch, input.at));
+        this.#answerSession(finishSession(core, input.sessionNumber, input.at));
         return;
       case 'session-progress':
-        postponeCampaign(core, input.epoch, input.isInstalling);
+        postponeCampaign(core, input.sessionNumber, input.isInstalling);
         return;
       case 'session-install': {
-        const { epoch, anchor, configuration, stamp } = input;
-        this.#answerSession(install(core, epoch, anchor, configuration, stamp));
+        const { sessionNumber, anchor, configuration, stamp } = input;
+        this.#answerSession(install(core, sessionNumber, anchor, configuration, stamp));
         return;
       }
       case 'repair':

@@ -58,19 +58,19 @@ export type Input =
   | { readonly type: 'objected'; readonly peer: MemberKey }
   /** More bytes have arrived of a slow message from this peer, which holds up the peer's heartbeats or replies. */
   | { readonly type: 'arriving'; readonly peer: MemberKey }
-  /** Requests from the sync session with this epoch. `session-answer` replies in the same step. */
-  | { readonly type: 'session-append'; readonly epoch: number; readonly entries: readonly Entry[] }
-  | { readonly type: 'session-commit'; readonly epoch: number; readonly at: Cursor }
-  | { readonly type: 'session-finish'; readonly epoch: number; readonly at: Cursor }
+  /** Requests from the sync session with this number. `session-answer` replies in the same step. */
+  | { readonly type: 'session-append'; readonly sessionNumber: number; readonly entries: readonly Entry[] }
+  | { readonly type: 'session-commit'; readonly sessionNumber: number; readonly at: Cursor }
+  | { readonly type: 'session-finish'; readonly sessionNumber: number; readonly at: Cursor }
   /** A sole voter's repair has made progress. With `isInstalling`, it counts as doing so until the next such input, for ten minutes at most. */
-  | { readonly type: 'session-progress'; readonly epoch: number; readonly isInstalling: boolean }
+  | { readonly type: 'session-progress'; readonly sessionNumber: number; readonly isInstalling: boolean }
   /**
    * A sync session asks to reset the log to a checkpoint that is complete in the store. `configuration` is the active configuration
    * entry at the checkpoint, and `stamp` is the group time.
    */
   | {
       readonly type: 'session-install';
-      readonly epoch: number;
+      readonly sessionNumber: number;
       readonly anchor: Anchor;
       readonly configuration: Entry;
       readonly stamp: number;
@@ -153,7 +153,7 @@ export type Effect =
   /** This node lacks committed entries that the leader does not have in memory. `entries` follow `position`. */
   | {
       readonly type: 'session-opened';
-      readonly epoch: number;
+      readonly sessionNumber: number;
       readonly position: Cursor;
       readonly ceiling: Index;
       readonly entries: readonly Entry[];
@@ -162,16 +162,16 @@ export type Effect =
    * The session's target position or its ceiling (the highest index that it may append) has risen, or another checkpoint may be
    * installed.
    */
-  | { readonly type: 'session-moved'; readonly epoch: number }
+  | { readonly type: 'session-moved'; readonly sessionNumber: number }
   /** Entries from the leader, starting right after `position`, have been buffered until the sync session ends. */
   | {
       readonly type: 'session-buffered';
-      readonly epoch: number;
+      readonly sessionNumber: number;
       readonly position: Cursor;
       readonly count: number;
       readonly bytes: number;
     }
-  | { readonly type: 'session-over'; readonly epoch: number; readonly why: SessionEnd }
+  | { readonly type: 'session-over'; readonly sessionNumber: number; readonly why: SessionEnd }
   /** The reason for a refusal, or null. */
   | { readonly type: 'session-answer'; readonly refusal: string | null }
   /**

@@ -70,7 +70,7 @@ export interface PeerView {
 
 /** A read-only view of an open sync session. */
 export interface SessionView {
-  readonly epoch: number;
+  readonly sessionNumber: number;
   readonly position: Cursor;
   readonly ceiling: Index;
   /** Our log is known to hold the committed entries up to here. */
@@ -132,9 +132,9 @@ export function createEngineView(core: Core): EngineView {
 export function createSessionView(core: Core): SessionView | null {
   const { session } = core;
   if (session === null) return null;
-  const { epoch, position, table } = session;
+  const { sessionNumber, position, table } = session;
   const common = {
-    epoch,
+    sessionNumber,
     position,
     lacksEntries: session.lacksEntries,
     anchor: session.anchors.at(-1) ?? null,

@@ -40,9 +40,9 @@ export function createSyncPort(group: GroupComponents, replica: ReplicaComponent
     networkId: network,
     timing: { heartbeatMs: timing.heartbeatMs, electionMs: timing.electionMinMs },
     maxMessageBytes: transport.maxMessageBytes - ENVELOPE_BYTES,
-    engineSession: (epoch) => {
+    engineSession: (sessionNumber) => {
       const { syncSession } = driver;
-      return syncSession?.epoch === epoch
+      return syncSession?.sessionNumber === sessionNumber
         ? new DrivenSession(driver, installer, syncSession, machine.views !== null, (hasFetched) =>
             replica.work.syncAdvanced(hasFetched),
           )

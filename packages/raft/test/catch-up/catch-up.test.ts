@@ -104,10 +104,10 @@ describe('a session', () => {
     const world = new World([sync]);
     const engineSession = world.open();
     await world.run();
-    world.host.sessionOver(engineSession.epoch + 1, why);
+    world.host.sessionOver(engineSession.sessionNumber + 1, why);
     expect(sync.count('session 1 close')).toBe(0);
-    world.host.sessionOver(engineSession.epoch, why);
-    world.host.sessionOver(engineSession.epoch, why);
+    world.host.sessionOver(engineSession.sessionNumber, why);
+    world.host.sessionOver(engineSession.sessionNumber, why);
     await world.run(120_000);
     expect(sync.calls.at(-1)).toBe('session 1 close');
     expect(sync.count('session 1 close')).toBe(1);
@@ -121,15 +121,15 @@ describe('a session', () => {
   ] as const)('that ends by %s after %i bytes leaves %o as the last catch-up', async (why, bytes, last) => {
     const sync = new ScriptedStrategy('replay');
     const world = new World([sync]);
-    const { epoch } = world.open();
+    const { sessionNumber } = world.open();
     await world.run();
     sync.cx.report(report(bytes));
     expect(world.host.status().last).toBeUndefined();
-    world.host.sessionOver(epoch, why);
+    world.host.sessionOver(sessionNumber, why);
     expect(world.host.status().last).toEqual(last);
   });
 
-  it('is replaced by one of a newer epoch', async () => {
+  it('is replaced by a newer one', async () => {
     const sync = new ScriptedStrategy('replay');
     const world = new World([sync]);
     world.open();
@@ -247,7 +247,7 @@ describe('a session that fails', () => {
     const world = new World([bad]);
     const engineSession = world.open();
     await world.run();
-    world.host.sessionOver(engineSession.epoch, 'elected');
+    world.host.sessionOver(engineSession.sessionNumber, 'elected');
     expect(world.logTexts('warn')).toEqual(['bad: close of a session that has ended threw: planted']);
     await world.run(60_000);
     expect(bad.count('session 1 close')).toBe(1);
@@ -411,7 +411,7 @@ describe('when every strategy has failed', () => {
     const world = new World([sync]);
     const engineSession = world.open();
     await world.run();
-    world.host.sessionOver(engineSession.epoch, 'replication');
+    world.host.sessionOver(engineSession.sessionNumber, 'replication');
     await world.run(60_000);
     expect(sync.contexts).toHaveLength(1);
     expect(world.host.status().failure).toBeNull();

@@ -85,7 +85,7 @@ class ControlledStrategy {
       case 'failed':
         return { failed: new SmaltiError('CANNOT_SYNC', 'planted') };
       case 'over':
-        return world.host.sessionOver(world.epoch, 'replication');
+        return world.host.sessionOver(world.sessionNumber, 'replication');
       case 'open':
         return void world.open(TERMS);
       case 'wake':
@@ -169,7 +169,7 @@ async function runStep(
     writable: () => host.writable(from),
     open: () => world.open(TERMS),
     moved: () => host.sessionMoved(),
-    over: () => host.sessionOver(world.epoch, 'elected'),
+    over: () => host.sessionOver(world.sessionNumber, 'elected'),
     written: () => finishWrites(world.engineSession),
     turn: () => world.turn(),
     message: () => {

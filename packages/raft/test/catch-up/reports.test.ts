@@ -12,7 +12,7 @@ describe('a progress report', () => {
     sync.cx.report(report(10, { n2: 3 }));
     sync.cx.report(report(20, { n2: 5, n3: 1 }));
     expect(world.host.status().session?.progress).toMatchObject({ phase: 'fetching', bytesDone: 20 });
-    world.host.sessionOver(engineSession.epoch, 'replication');
+    world.host.sessionOver(engineSession.sessionNumber, 'replication');
     world.open();
     await world.run();
     sync.cx.report(report(1, { n2: 2 }));

@@ -247,7 +247,7 @@ describe('a session’s append', () => {
   it('must stay within the ceiling after verify, even if an older session verified it', async () => {
     const { world, sync, engineSession, answers } = await session();
     const entries = sync.cx.verify(frames(3, [1, 2, 2]));
-    world.host.sessionOver(engineSession.epoch, 'replication');
+    world.host.sessionOver(engineSession.sessionNumber, 'replication');
     const next = world.open(TERMS);
     next.ceiling = 4 as Index;
     await world.run();
@@ -257,7 +257,7 @@ describe('a session’s append', () => {
     expect(next.appended).toEqual([]);
   });
 
-  it('is refused under an expired epoch, and the node continues', async () => {
+  it('is refused after its session has ended, and the node continues', async () => {
     const { world, engineSession, answers } = await session();
     engineSession.isEnded = true;
     answers.append(createEntries(3, [1]));

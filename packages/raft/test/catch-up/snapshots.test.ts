@@ -189,7 +189,7 @@ describe('the checkpoints of a session', () => {
     expect(first?.until).toBe(MINUTES + 100);
     other.release();
     expect(second?.released).toBe(true);
-    all.world.host.sessionOver(all.engineSession.epoch, 'elected');
+    all.world.host.sessionOver(all.engineSession.sessionNumber, 'elected');
     lease.renew(20 * MINUTES);
     expect([first?.until, first?.released]).toEqual([MINUTES + 100, false]);
     expect(catchErrorCode(() => snapshots(all))).toBe('CONTEXT_REVOKED');
@@ -210,7 +210,7 @@ describe('the checkpoints of a session', () => {
     const { answers, done } = reported();
     view.put(new Map([[chunkName(1), new Uint8Array(1)]]), done);
     view.get(chunkName(1), (error) => answers.push(error));
-    all.world.host.sessionOver(all.engineSession.epoch, 'elected');
+    all.world.host.sessionOver(all.engineSession.sessionNumber, 'elected');
     all.store.puts.shift()?.();
     all.store.gets.shift()?.();
     await all.world.run();
@@ -285,7 +285,7 @@ describe('an install', () => {
     const all = await setup();
     const { answers, done } = reported();
     all.cx.install(ANCHOR, done);
-    all.world.host.sessionOver(all.engineSession.epoch, 'elected');
+    all.world.host.sessionOver(all.engineSession.sessionNumber, 'elected');
     all.engineSession.completeInstall();
     await all.world.run();
     expect(answers).toEqual([]);

@@ -20,7 +20,7 @@ import { ApplierHarness, numberedSessionKey, ScriptedLog } from '../machine/supp
 import { ListMachine } from '../machine/support/list-machine.ts';
 import { FakeChunkStore } from './support/fake-chunk-store.ts';
 
-const EPOCH = 3;
+const SESSION_NUMBER = 3;
 
 /** Supports a second machine version, whose snapshots have the same format. */
 class UpgradedMachine extends ListMachine {
@@ -34,7 +34,7 @@ class UpgradedMachine extends ListMachine {
 
 /** Plays the engine's role in installs. The test controls whether this fake refuses an install, and when its write completes. */
 class FakeDriver {
-  syncSession: { readonly epoch: number } | null = { epoch: EPOCH };
+  syncSession: { readonly sessionNumber: number } | null = { sessionNumber: SESSION_NUMBER };
   refusal: string | null = null;
   asked = 0;
   readonly resets: { at: Index; configuration: Index; stamp: number }[] = [];
@@ -106,7 +106,7 @@ class World {
 
   install(anchor = this.anchor): string | null {
     return this.installer.install(
-      EPOCH,
+      SESSION_NUMBER,
       anchor,
       (error) => this.results.push(error),
       () => this.progressedAt.push(this.sim.now),
@@ -292,10 +292,10 @@ describe('an install', () => {
     const { behind, driver, sim, store } = world;
     world.install();
     sim.step();
-    driver.syncSession = { epoch: EPOCH + 1 };
+    driver.syncSession = { sessionNumber: SESSION_NUMBER + 1 };
     await sim.runFor(1_000);
     expect([world.results, store.list, store.leased, driver.resets]).toEqual([[], [], [], []]);
-    driver.syncSession = { epoch: EPOCH };
+    driver.syncSession = { sessionNumber: SESSION_NUMBER };
     expect(world.install()).toBeNull();
     world.installer.close();
     await sim.runFor(1_000);

@@ -22,9 +22,9 @@ function createFollower(given: Partial<typeof HEALTHY> = {}) {
   const skipsInLog = { newestAgreed: { at: { index: 250 } } };
   const driver = {
     commit: 300,
-    syncSession: null as { epoch: number; anchor: Anchor } | null,
+    syncSession: null as { sessionNumber: number; anchor: Anchor } | null,
     repair(anchor: Anchor) {
-      driver.syncSession = { epoch: 1, anchor };
+      driver.syncSession = { sessionNumber: 1, anchor };
       return null;
     },
     step() {

@@ -121,7 +121,7 @@ describe('the driver of an engine', () => {
     expect(harness.log.hardState).toMatchObject({ term: 3, commit: 9 });
     expect(harness.log.configurations.map(({ index }) => index)).toEqual([1]);
     expect(
-      harness.driver.submitSessionRequest({ type: 'session-finish', epoch: 1, at: at(9, 2) }),
+      harness.driver.submitSessionRequest({ type: 'session-finish', sessionNumber: 1, at: at(9, 2) }),
     ).toBeNull();
     harness.receive({ ...append(3, at(9, 2), [], 10), entries: createLog(voters, LOG).slice(9, 10) });
     expect(harness.settle()).toEqual(['moved 10', 'committed 10']);
@@ -172,7 +172,7 @@ describe('the driver of an engine', () => {
     expect(harness.settle()).toEqual(['session-opened', 'install done']);
     expect(harness.entries().map(({ index }) => index)).toEqual([10, 11, 12]);
     expect(
-      harness.driver.submitSessionRequest({ type: 'session-finish', epoch: 1, at: at(12, 3) }),
+      harness.driver.submitSessionRequest({ type: 'session-finish', sessionNumber: 1, at: at(12, 3) }),
     ).toBeNull();
     expect(harness.driver.syncSession).toBeNull();
   });
@@ -216,6 +216,9 @@ it('the sync port hides an ended session, and exposes the current log', () => {
     checkpoints: null,
   };
   const port = createSyncPort({ options } as never, { driver, genesisEntry: { genesis: {} } } as never);
-  expect([1, 2].map((epoch) => port.engineSession(epoch)?.epoch)).toEqual([1, undefined]);
+  expect([1, 2].map((sessionNumber) => port.engineSession(sessionNumber)?.sessionNumber)).toEqual([
+    1,
+    undefined,
+  ]);
   expect(port.log.last).toEqual(at(5, 1));
 });

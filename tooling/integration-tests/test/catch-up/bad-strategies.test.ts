@@ -220,7 +220,7 @@ describe('a bad strategy is refused, by name, and the next one serves the node',
     }
   });
 
-  it('a session whose epoch is over, because its node was elected', async () => {
+  it('a session that has ended, because its node was elected', async () => {
     const callLog = new CallLog();
     callLog.holdsCompletion = true;
     const cluster = await catchUpCluster({ sync: (id) => [callLog.strategy(id), logReplay()] }).ready();

@@ -92,8 +92,8 @@ function restartElectionTimer(core: Core): void {
 }
 
 /** Keeps a sole voter from campaigning during its session's install, or else for as long as after a step-down. */
-export function postponeCampaign(core: Core, epoch: number, isInstalling: boolean): void {
-  if (core.session?.epoch !== epoch) return;
+export function postponeCampaign(core: Core, sessionNumber: number, isInstalling: boolean): void {
+  if (core.session?.sessionNumber !== sessionNumber) return;
   core.session.busyUntil = core.now + (isInstalling ? MAX_INSTALL_PAUSE_MS : stepDownBackoffMs(core.options));
 }
 

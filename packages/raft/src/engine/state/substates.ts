@@ -13,8 +13,8 @@ interface BufferedEntries {
 
 /** The sync session of a follower that is catching up or repairing its state. */
 export interface SyncSessionState {
-  /** The ordinal of this sync session within the engine. A request with another epoch is refused. */
-  readonly epoch: number;
+  /** The engine numbers its sync sessions from 1. A request with another number is refused. */
+  readonly sessionNumber: number;
   /** The leader's id for its catch-up request; 0 once that leader is gone. */
   ticket: number;
   /**

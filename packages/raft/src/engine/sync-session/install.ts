@@ -5,7 +5,7 @@ import { stageReset } from '../persistence.ts';
 import { type Core, emitLogLine } from '../state/core.ts';
 import { noteTime } from '../time/group-time.ts';
 import { noteLastStamp } from '../time/time-jumps.ts';
-import { sessionWithEpoch } from './session-requests.ts';
+import { findOpenSession } from './session-requests.ts';
 import { addAnchor, endSession } from './session-state.ts';
 
 /*
@@ -20,8 +20,8 @@ function findInstallObstacle(core: Core): string | null {
 }
 
 /** Returns why the sync session may not install the checkpoint, or null. */
-export function installRefusal(core: Core, epoch: number, anchor: Anchor): string | null {
-  const session = sessionWithEpoch(core, epoch);
+export function installRefusal(core: Core, sessionNumber: number, anchor: Anchor): string | null {
+  const session = findOpenSession(core, sessionNumber);
   if (typeof session === 'string') return session;
   const { at, root } = anchor;
   const busy = findInstallObstacle(core);
@@ -37,12 +37,12 @@ export function installRefusal(core: Core, epoch: number, anchor: Anchor): strin
 /** Starts to install a checkpoint that is complete in the store. Returns the reason for a refusal, or null. */
 export function install(
   core: Core,
-  epoch: number,
+  sessionNumber: number,
   anchor: Anchor,
   configuration: Entry,
   stamp: number,
 ): string | null {
-  const refusal = installRefusal(core, epoch, anchor);
+  const refusal = installRefusal(core, sessionNumber, anchor);
   const { session } = core;
   if (refusal !== null || session === null) return refusal;
   const { at } = anchor;
@@ -78,15 +78,15 @@ export function beginRepair(core: Core, anchor: Anchor): string | null {
   if (session !== null) {
     session.isRepair = true;
     addAnchor(session, anchor);
-    core.effects.push({ type: 'session-moved', epoch: session.epoch });
+    core.effects.push({ type: 'session-moved', sessionNumber: session.sessionNumber });
     return null;
   }
   core.syncSessionCount += 1;
-  const epoch = core.syncSessionCount;
+  const sessionNumber = core.syncSessionCount;
   const end = { index: core.commit, term: log.termAt(core.commit) ?? log.base.term };
   const ceiling = Math.max(core.commit, at.index) as Index;
   core.session = {
-    epoch,
+    sessionNumber,
     ticket: 0,
     term: core.term,
     table: new TermTable(end, [], end.index),
@@ -99,7 +99,7 @@ export function beginRepair(core: Core, anchor: Anchor): string | null {
     isRepair: true,
     lacksEntries: false,
   };
-  core.effects.push({ type: 'session-opened', epoch, position: at, ceiling, entries: [] });
+  core.effects.push({ type: 'session-opened', sessionNumber, position: at, ceiling, entries: [] });
   return null;
 }
 

@@ -6,18 +6,18 @@ import type { SyncSessionState } from '../state/substates.ts';
 
 /* Requests from sync sessions. Each is validated against the leaders' announcements and the disk. A refused request changes nothing. */
 
-/** Returns the open session with this epoch, or the reason why there is none. */
-export function sessionWithEpoch(core: Core, epoch: number): SyncSessionState | string {
+/** Returns the open session with this number, or the reason why there is none. */
+export function findOpenSession(core: Core, sessionNumber: number): SyncSessionState | string {
   const { session } = core;
-  if (session !== null && session.epoch === epoch) return session;
+  if (session !== null && session.sessionNumber === sessionNumber) return session;
   return session === null
-    ? `session ${epoch} has ended`
-    : `session ${epoch} has ended, and session ${session.epoch} is open`;
+    ? `session ${sessionNumber} has ended`
+    : `session ${sessionNumber} has ended, and session ${session.sessionNumber} is open`;
 }
 
 /** Appends committed entries for a session. Returns the reason for a refusal, or null. */
-export function appendCommitted(core: Core, epoch: number, entries: readonly Entry[]): string | null {
-  const session = sessionWithEpoch(core, epoch);
+export function appendCommitted(core: Core, sessionNumber: number, entries: readonly Entry[]): string | null {
+  const session = findOpenSession(core, sessionNumber);
   if (typeof session === 'string') return session;
   if (!session.lacksEntries) return 'the session is repairing the state: the log has no missing entries';
   const refusal = refuseRun(core, session, entries);
@@ -62,8 +62,8 @@ function refuseRun(core: Core, session: SyncSessionState, entries: readonly Entr
 }
 
 /** Raises the commit index for a session. Returns the reason for a refusal, or null. */
-export function commitInSession(core: Core, epoch: number, at: Cursor): string | null {
-  const session = sessionWithEpoch(core, epoch);
+export function commitInSession(core: Core, sessionNumber: number, at: Cursor): string | null {
+  const session = findOpenSession(core, sessionNumber);
   if (typeof session === 'string') return session;
   const max = Math.min(session.end.index, session.ceiling, core.disk.durable);
   if (at.index > max) return `${at.index} is beyond the last verified, announced and durable entry, ${max}`;
@@ -74,8 +74,8 @@ export function commitInSession(core: Core, epoch: number, at: Cursor): string |
 }
 
 /** Ends a session and appends the buffered entries from the leader, if they fit. Returns the reason for a refusal, or null. */
-export function finishSession(core: Core, epoch: number, at: Cursor): string | null {
-  const session = sessionWithEpoch(core, epoch);
+export function finishSession(core: Core, sessionNumber: number, at: Cursor): string | null {
+  const session = findOpenSession(core, sessionNumber);
   if (typeof session === 'string') return session;
   const { log, disk } = core;
   if (session.isRepair) return 'the state is corrupt: a checkpoint must be installed';

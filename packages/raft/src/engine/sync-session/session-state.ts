@@ -30,7 +30,7 @@ export function raiseCeiling(core: Core, term: Term, leaderCommit: Index): void 
   if (session === null || session.term !== term || !session.table.isOpen) return;
   if (leaderCommit <= session.ceiling) return;
   session.ceiling = leaderCommit;
-  core.effects.push({ type: 'session-moved', epoch: session.epoch });
+  core.effects.push({ type: 'session-moved', sessionNumber: session.sessionNumber });
 }
 
 /** Drops the buffered entries after a change of term or leader, because they may never be committed. The session continues. */
@@ -57,5 +57,5 @@ export function endSession(core: Core, why: SessionEnd): void {
   const { session } = core;
   if (session === null) return;
   core.session = null;
-  core.effects.push({ type: 'session-over', epoch: session.epoch, why });
+  core.effects.push({ type: 'session-over', sessionNumber: session.sessionNumber, why });
 }

@@ -15,7 +15,7 @@ import { addAnchor, endSessionAfterGapClosed, raiseCeiling } from './session-sta
 function newSession(core: Core, message: CatchUp, table: TermTable, end: Cursor): SyncSessionState {
   core.syncSessionCount += 1;
   return {
-    epoch: core.syncSessionCount,
+    sessionNumber: core.syncSessionCount,
     ticket: message.ticket,
     term: message.term,
     table,
@@ -68,9 +68,9 @@ export function acceptCatchUp(core: Core, message: CatchUp, table: TermTable, jo
   session.buffered = { after: message.position, entries: [], bytes: 0 };
   if (message.anchor !== null && message.anchor.at.index <= session.ceiling)
     addAnchor(session, message.anchor);
-  const { epoch, position, ceiling } = session;
-  if (old === null) core.effects.push({ type: 'session-opened', epoch, position, ceiling, entries });
-  else core.effects.push({ type: 'session-moved', epoch });
+  const { sessionNumber, position, ceiling } = session;
+  if (old === null) core.effects.push({ type: 'session-opened', sessionNumber, position, ceiling, entries });
+  else core.effects.push({ type: 'session-moved', sessionNumber });
   bufferEntries(core, session, message.position, entries);
   return true;
 }
@@ -124,8 +124,8 @@ function bufferEntries(core: Core, session: SyncSessionState, prev: Cursor, entr
     bytes += entry.frame.length;
     count += 1;
   }
-  const { epoch } = session;
-  if (count > 0) core.effects.push({ type: 'session-buffered', epoch, position: prev, count, bytes });
+  const { sessionNumber } = session;
+  if (count > 0) core.effects.push({ type: 'session-buffered', sessionNumber, position: prev, count, bytes });
 }
 
 /**

@@ -65,7 +65,7 @@ export class FakeLog implements LogView {
 
 /** A minimal fake that honours the `EngineSession` contract. The test decides when disk operations complete. */
 export class FakeEngineSession implements EngineSession {
-  readonly epoch: number;
+  readonly sessionNumber: number;
   readonly log: FakeLog;
   position: Cursor;
   ceiling: Index;
@@ -90,9 +90,15 @@ export class FakeEngineSession implements EngineSession {
   /** Wakes the sync host so that it checks for completed writes. */
   readonly #wake: () => void;
 
-  constructor(epoch: number, log: FakeLog, terms: readonly number[], position: number, wake: () => void) {
+  constructor(
+    sessionNumber: number,
+    log: FakeLog,
+    terms: readonly number[],
+    position: number,
+    wake: () => void,
+  ) {
     this.#wake = wake;
-    this.epoch = epoch;
+    this.sessionNumber = sessionNumber;
     this.log = log;
     this.terms = terms;
     this.position = cursor(terms[position - 1] ?? 0, position);
@@ -106,10 +112,10 @@ export class FakeEngineSession implements EngineSession {
   }
 
   get view(): SessionView {
-    const { epoch, position, ceiling, verified: end, anchor, mustInstall, keptBytes } = this;
+    const { sessionNumber, position, ceiling, verified: end, anchor, mustInstall, keptBytes } = this;
     const termAt = (index: Index): Term | undefined => this.termAt(index);
     const rest = { anchor, mustInstall, keptBytes, lacksEntries: true };
-    return { epoch, position, ceiling, end, termAt, ...rest };
+    return { sessionNumber, position, ceiling, end, termAt, ...rest };
   }
 
   progressed(): void {}
@@ -119,7 +125,7 @@ export class FakeEngineSession implements EngineSession {
   }
 
   append(entries: readonly Entry[]): string | null {
-    if (this.isEnded) return `session ${this.epoch} is over`;
+    if (this.isEnded) return `session ${this.sessionNumber} is over`;
     const [first] = entries;
     if (first?.index !== this.verified.index + 1)
       return `${first?.index} does not follow ${this.verified.index}`;
@@ -136,7 +142,7 @@ export class FakeEngineSession implements EngineSession {
   }
 
   install(anchor: Anchor, done: (error: SmaltiError | null) => void, progressed: () => void): string | null {
-    if (this.isEnded) return `session ${this.epoch} is over`;
+    if (this.isEnded) return `session ${this.sessionNumber} is over`;
     if (anchor.root !== this.anchor?.root) return `no leader has announced ${anchor.root}`;
     this.installs.push({ anchor, done, progressed });
     return null;
@@ -166,14 +172,14 @@ export class FakeEngineSession implements EngineSession {
   }
 
   setCommitted(at: Cursor): string | null {
-    if (this.isEnded) return `session ${this.epoch} is over`;
+    if (this.isEnded) return `session ${this.sessionNumber} is over`;
     if (at.index > this.durable.index) return `${at.index} is not durable`;
     this.commits.push(at);
     return null;
   }
 
   finish(at: Cursor): string | null {
-    if (this.isEnded) return `session ${this.epoch} is over`;
+    if (this.isEnded) return `session ${this.sessionNumber} is over`;
     if (at.index !== this.durable.index || at.term !== this.durable.term) {
       return `the log ends at ${this.durable.index}`;
     }

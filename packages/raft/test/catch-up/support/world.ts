@@ -64,8 +64,8 @@ export class World {
   turns = 0;
   #bondedPeers: PeerId[] = [];
   #turnDue = false;
-  /** The epoch of the newest sync session. */
-  epoch = 0;
+  /** The number of the newest sync session. */
+  sessionNumber = 0;
   engineSession: FakeEngineSession | null = null;
 
   constructor(strategies: readonly AnyStateSync[], options: WorldOptions = {}) {
@@ -138,8 +138,10 @@ export class World {
 
   /** Opens a sync session as the engine does. `terms` describes the committed entries, and `position` is the target index. */
   open(terms: readonly number[] = [1, 1, 1, 2, 2, 2], position = terms.length): FakeEngineSession {
-    this.epoch += 1;
-    const engineSession = new FakeEngineSession(this.epoch, this.log, terms, position, () => this.#wake());
+    this.sessionNumber += 1;
+    const engineSession = new FakeEngineSession(this.sessionNumber, this.log, terms, position, () =>
+      this.#wake(),
+    );
     this.engineSession = engineSession;
     this.host.openSession(engineSession, engineSession.ceiling, []);
     return engineSession;

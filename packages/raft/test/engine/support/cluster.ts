@@ -384,7 +384,7 @@ export class Cluster {
           return effects;
         };
         const { committed } = this.checker;
-        const fetcher = new Fetcher({ node, sources, input, committed }, effect.epoch);
+        const fetcher = new Fetcher({ node, sources, input, committed }, effect.sessionNumber);
         node.fetchers.push(fetcher);
         this.#scheduleFetch(node, fetcher);
         return;

@@ -24,29 +24,29 @@ export class Fetcher {
   readonly refusals: string[] = [];
   readonly #port: FetcherPort;
   readonly #random: SimRandom;
-  readonly #epoch: number;
+  readonly #sessionNumber: number;
   /** The checkpoints that this fetcher began to fetch. They may be installed even if newer ones have been announced. */
   readonly #anchors: Anchor[] = [];
   installs = 0;
 
-  constructor(port: FetcherPort, epoch: number) {
+  constructor(port: FetcherPort, sessionNumber: number) {
     this.#port = port;
-    this.#epoch = epoch;
-    this.#random = new SimRandom(`fetcher ${port.node.name} ${port.node.boot} ${epoch}`);
+    this.#sessionNumber = sessionNumber;
+    this.#random = new SimRandom(`fetcher ${port.node.name} ${port.node.boot} ${sessionNumber}`);
   }
 
   /** Makes one attempt. Returns false when the session has ended. */
   step(): boolean {
     const session = this.#port.node.engine.session;
-    if (session === null || session.epoch !== this.#epoch) return false;
+    if (session === null || session.sessionNumber !== this.#sessionNumber) return false;
     const { view } = this.#port.node.engine;
     const { end } = session;
     // Sometimes ask to finish the sync session too early.
     const durable = view.durable >= end.index;
     if (durable || this.#random.chance(0.2)) {
-      this.#askEngine({ type: 'session-commit', epoch: this.#epoch, at: end });
+      this.#askEngine({ type: 'session-commit', sessionNumber: this.#sessionNumber, at: end });
       const at = session.anchor !== null && this.#random.chance(0.2) ? end : view.last;
-      if (this.#askEngine({ type: 'session-finish', epoch: this.#epoch, at })) {
+      if (this.#askEngine({ type: 'session-finish', sessionNumber: this.#sessionNumber, at })) {
         must(durable, `the ${this.#port.node.name} sync session finished before ${end.index} is on its disk`);
         return false;
       }
@@ -55,10 +55,14 @@ export class Fetcher {
     const entries = this.#fetch(end.index);
     if (entries.length === 0) return true;
     if (this.#random.chance(0.1)) {
-      const late = this.#askEngine({ type: 'session-append', epoch: this.#epoch - 1, entries });
-      must(!late, `session ${this.#epoch - 1} of ${this.#port.node.name} is over, and still writes`);
+      const late = this.#askEngine({
+        type: 'session-append',
+        sessionNumber: this.#sessionNumber - 1,
+        entries,
+      });
+      must(!late, `session ${this.#sessionNumber - 1} of ${this.#port.node.name} is over, and still writes`);
     }
-    this.#askEngine({ type: 'session-append', epoch: this.#epoch, entries });
+    this.#askEngine({ type: 'session-append', sessionNumber: this.#sessionNumber, entries });
     return true;
   }
 
@@ -77,8 +81,8 @@ export class Fetcher {
     if (inForce === undefined) return false;
     const { stamp } = committed[chosen.at.index - 1] ?? inForce;
     const before = node.disk.anchor;
-    if (node.engine.mayInstall(this.#epoch, chosen) === null) node.disk.anchor = chosen;
-    const what = { epoch: this.#epoch, anchor: chosen, configuration: inForce, stamp };
+    if (node.engine.mayInstall(this.#sessionNumber, chosen) === null) node.disk.anchor = chosen;
+    const what = { sessionNumber: this.#sessionNumber, anchor: chosen, configuration: inForce, stamp };
     if (this.#askEngine({ type: 'session-install', ...what })) this.installs += 1;
     else must(node.disk.anchor === before, `the session of ${node.name} may install, and is refused`);
     return true;

@@ -32,8 +32,8 @@ function inSession(log: readonly number[] = []): EngineHarness {
   return harness;
 }
 
-function ask(harness: EngineHarness, entries: readonly Entry[], epoch = 1): string | null {
-  return refusalOf(harness.step({ type: 'session-append', epoch, entries }));
+function ask(harness: EngineHarness, entries: readonly Entry[], sessionNumber = 1): string | null {
+  return refusalOf(harness.step({ type: 'session-append', sessionNumber, entries }));
 }
 
 describe('the catch-up gate, at a leader', () => {
@@ -157,7 +157,13 @@ describe('the catch-up gate, at a follower', () => {
     const harness = new EngineHarness();
     const effects = harness.receive('b', catchUp({ term: 3, log: LOG, position: 9, commit: 10, more: 2 }));
     expect(effects).toMatchObject([
-      { type: 'session-opened', epoch: 1, position: at(9, 2), ceiling: 10, entries: [{ index: 10 }, {}] },
+      {
+        type: 'session-opened',
+        sessionNumber: 1,
+        position: at(9, 2),
+        ceiling: 10,
+        entries: [{ index: 10 }, {}],
+      },
       { type: 'session-buffered', position: at(9, 2), count: 2 },
       { type: 'persist' },
       { type: 'role' },
@@ -169,7 +175,7 @@ describe('the catch-up gate, at a follower', () => {
     expect(messages(harness.completeAllWrites())).toMatchObject([
       { type: 'append-reply', match: 9, session: 7 },
     ]);
-    const done = harness.step({ type: 'session-finish', epoch: 1, at: at(9, 2) });
+    const done = harness.step({ type: 'session-finish', sessionNumber: 1, at: at(9, 2) });
     expect(refusalOf(done)).toBeNull();
     // The entries that the leader sent meanwhile follow, and are acknowledged once durable.
     expect(persists(done)).toMatchObject([{ truncateFrom: null, entries: [{ index: 10 }, { index: 11 }] }]);
@@ -191,7 +197,7 @@ describe('the catch-up gate, at a follower', () => {
     expect(harness.engine.session?.end).toEqual(at(3, 1));
     expect(ask(harness, createEntries(LOG, 2, 6))).toBeNull();
     const commit = (index: number, term: number): string | null =>
-      refusalOf(harness.step({ type: 'session-commit', epoch: 1, at: at(index, term) }));
+      refusalOf(harness.step({ type: 'session-commit', sessionNumber: 1, at: at(index, term) }));
     expect(commit(6, 2)).toMatch(/beyond the last verified, announced and durable entry, 3/);
     harness.completeAllWrites();
     expect(commit(6, 1)).toMatch(/has term 2/);
@@ -204,7 +210,11 @@ describe('the catch-up gate, at a follower', () => {
     const harness = inSession([1, 1, 1, 1, 1, 1, 1]);
     expect(harness.engine.session?.end).toEqual(at(5, 1));
     expect(harness.engine.view.last).toEqual(at(8, 1));
-    const effects = harness.step({ type: 'session-append', epoch: 1, entries: createEntries(LOG, 4, 7) });
+    const effects = harness.step({
+      type: 'session-append',
+      sessionNumber: 1,
+      entries: createEntries(LOG, 4, 7),
+    });
     expect(persists(effects)).toMatchObject([
       { truncateFrom: 6, entries: [{ index: 6, term: 2 }, { index: 7 }] },
     ]);
@@ -239,7 +249,7 @@ describe('the catch-up gate, at a follower', () => {
   it('is done only at the durable end of the log, at or beyond the position', () => {
     const harness = inSession();
     const finish = (index: number, term: number): string | null =>
-      refusalOf(harness.step({ type: 'session-finish', epoch: 1, at: at(index, term) }));
+      refusalOf(harness.step({ type: 'session-finish', sessionNumber: 1, at: at(index, term) }));
     expect(finish(1, 1)).toMatch(/position to reach is 9/);
     ask(harness, createEntries(LOG, 2, 9));
     expect(finish(8, 2)).toMatch(/log ends at 9/);
@@ -255,7 +265,7 @@ describe('the catch-up gate, at a follower', () => {
       ...(heartbeat(term, 1, 1, 30) as Extract<Message, { type: 'heartbeat' }>),
       leaderCommit: commit as Index,
     });
-    expect(harness.receive('b', reported(3, 12))).toContainEqual({ type: 'session-moved', epoch: 1 });
+    expect(harness.receive('b', reported(3, 12))).toContainEqual({ type: 'session-moved', sessionNumber: 1 });
     expect(harness.engine.session?.ceiling).toBe(12);
     expect(harness.engine.session?.termAt(12 as Index)).toBe(3);
     harness.receive('b', reported(3, 8));
@@ -272,7 +282,7 @@ describe('the catch-up gate, at a follower', () => {
     ask(harness, createEntries(LOG, 2, 5));
     harness.completeAllWrites();
     harness.receive('c', heartbeat(4, 0, 1, 14));
-    expect(harness.engine.session).toMatchObject({ epoch: 1, end: at(5, 1), ceiling: 10 });
+    expect(harness.engine.session).toMatchObject({ sessionNumber: 1, end: at(5, 1), ceiling: 10 });
     expect(messages(harness.receive('c', heartbeat(4, 0, 2, 14)))).toMatchObject([{ match: 5, session: 0 }]);
     expect(ask(harness, createEntries(LOG, 6, 10))).toBeNull();
     harness.completeAllWrites();
@@ -281,9 +291,9 @@ describe('the catch-up gate, at a follower', () => {
       'c',
       catchUp({ term: 4, log: longer, since: at(5, 1), position: 11, commit: 12 }),
     );
-    expect(moved).toContainEqual({ type: 'session-moved', epoch: 1 });
+    expect(moved).toContainEqual({ type: 'session-moved', sessionNumber: 1 });
     expect(harness.engine.session).toMatchObject({
-      epoch: 1,
+      sessionNumber: 1,
       end: at(10, 3),
       ceiling: 12,
       position: at(11, 4),
@@ -313,7 +323,7 @@ describe('the catch-up gate, at a follower', () => {
     harness.receive('b', { ...catchUp({ term: 3, log: LOG, position: 9, commit: 10 }), entries });
     ask(harness, createEntries(LOG, 2, 10));
     harness.completeAllWrites();
-    const done = harness.step({ type: 'session-finish', epoch: 1, at: at(10, 3) });
+    const done = harness.step({ type: 'session-finish', sessionNumber: 1, at: at(10, 3) });
     expect(refusalOf(done)).toBeNull();
     expect(done).toContainEqual(expect.objectContaining({ type: 'note', level: 'warn' }));
     expect(harness.engine.view.last).toEqual(at(10, 3));
@@ -370,7 +380,7 @@ describe('the catch-up gate, at a follower', () => {
     harness.receive('c', heartbeat(4, 0, 1, 14));
     ask(harness, createEntries(LOG, 2, 9));
     harness.completeAllWrites();
-    const done = harness.step({ type: 'session-finish', epoch: 1, at: at(9, 2) });
+    const done = harness.step({ type: 'session-finish', sessionNumber: 1, at: at(9, 2) });
     expect(refusalOf(done)).toBeNull();
     expect(persists(done)).toEqual([]);
     expect(harness.engine.view.last).toEqual(at(9, 2));
@@ -407,7 +417,11 @@ describe('the catch-up gate, at a follower', () => {
 
   it('ends the session when the disk is full, and restarts it on the next request', () => {
     const harness = inSession();
-    const effects = harness.step({ type: 'session-append', epoch: 1, entries: createEntries(LOG, 2, 5) });
+    const effects = harness.step({
+      type: 'session-append',
+      sessionNumber: 1,
+      entries: createEntries(LOG, 2, 5),
+    });
     const [write] = persists(effects);
     const shape = createLogMetadata(harness.entries);
     expect(sessionEndReasons(harness.step({ type: 'disk-full', seq: write?.seq ?? 0, shape }))).toEqual([
@@ -416,7 +430,7 @@ describe('the catch-up gate, at a follower', () => {
     expect(ask(harness, createEntries(LOG, 2, 5))).toMatch(/session 1 has ended/);
     harness.step({ type: 'space-back' });
     harness.receive('b', catchUp({ term: 3, log: LOG, position: 9, ticket: 8 }));
-    expect(harness.engine.session).toMatchObject({ epoch: 2, end: at(1, 1) });
+    expect(harness.engine.session).toMatchObject({ sessionNumber: 2, end: at(1, 1) });
   });
 });
 

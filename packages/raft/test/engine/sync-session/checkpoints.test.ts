@@ -38,8 +38,14 @@ function commits(effects: readonly Effect[]): number[] {
   return effects.flatMap((effect) => (effect.type === 'commit' ? [effect.index] : []));
 }
 
-function install(harness: EngineHarness, anchor: Anchor, epoch = 1): readonly Effect[] {
-  return harness.step({ type: 'session-install', epoch, anchor, configuration: genesis(voters), stamp: 77 });
+function install(harness: EngineHarness, anchor: Anchor, sessionNumber = 1): readonly Effect[] {
+  return harness.step({
+    type: 'session-install',
+    sessionNumber,
+    anchor,
+    configuration: genesis(voters),
+    stamp: 77,
+  });
 }
 
 describe('checkpoints, at a leader', () => {
@@ -184,10 +190,12 @@ describe('checkpoints, at a follower', () => {
       ceiling: 12,
     });
     const ask = (entries: readonly Entry[]): string | null =>
-      refusalOf(harness.step({ type: 'session-append', epoch: 1, entries }));
+      refusalOf(harness.step({ type: 'session-append', sessionNumber: 1, entries }));
     expect(ask(sliceLog(4, 6))).toMatch(/gave no term for entry 4/);
     expect(ask(sliceLog(9, 10))).toMatch(/does not follow 3/);
-    expect(refusalOf(harness.step({ type: 'session-finish', epoch: 1, at: at(5, 2) }))).not.toBeNull();
+    expect(
+      refusalOf(harness.step({ type: 'session-finish', sessionNumber: 1, at: at(5, 2) })),
+    ).not.toBeNull();
   });
 
   it('refuses, with a hint, if nothing bridges the gap', () => {
@@ -231,9 +239,9 @@ describe('checkpoints, at a follower', () => {
     expect(messages(done)).toMatchObject([{ type: 'append-reply', match: 9, session: 7 }]);
     expect(harness.engine.session).toMatchObject({ mustInstall: false, end: at(9, 2) });
     // Later entries are fetched normally, and join up with those that the leader sent meanwhile.
-    harness.step({ type: 'session-append', epoch: 1, entries: sliceLog(10, 10) });
+    harness.step({ type: 'session-append', sessionNumber: 1, entries: sliceLog(10, 10) });
     harness.completeAllWrites();
-    const finished = harness.step({ type: 'session-finish', epoch: 1, at: at(10, 3) });
+    const finished = harness.step({ type: 'session-finish', sessionNumber: 1, at: at(10, 3) });
     expect(refusalOf(finished)).toBeNull();
     expect(persists(finished)).toMatchObject([{ entries: [{ index: 11 }, { index: 12 }] }]);
   });
@@ -246,7 +254,7 @@ describe('checkpoints, at a follower', () => {
     );
     install(harness, anchorAt(11, 3));
     harness.completeAllWrites();
-    const finished = harness.step({ type: 'session-finish', epoch: 1, at: at(11, 3) });
+    const finished = harness.step({ type: 'session-finish', sessionNumber: 1, at: at(11, 3) });
     expect(refusalOf(finished)).toBeNull();
     expect(persists(finished)).toMatchObject([{ entries: [{ index: 12 }] }]);
   });
@@ -302,8 +310,8 @@ describe('checkpoints, at a follower', () => {
   it('H22: installs nothing that it already has', () => {
     const harness = new EngineHarness({ log: [...LOG.slice(0, 8)], commit: 9 });
     harness.receive('b', asks({ since: at(9, 2), position: 11, more: 0, anchor: anchorAt(9, 2) }));
-    const epoch = harness.engine.session?.epoch ?? 0;
-    expect(harness.engine.mayInstall(epoch, anchorAt(9, 2))).toMatch(/commit index, 9/);
+    const sessionNumber = harness.engine.session?.sessionNumber ?? 0;
+    expect(harness.engine.mayInstall(sessionNumber, anchorAt(9, 2))).toMatch(/commit index, 9/);
     expect(resets(install(harness, anchorAt(9, 2)))).toEqual([]);
   });
 
@@ -327,7 +335,7 @@ describe('checkpoints, at a follower', () => {
     install(harness, anchorAt(10, 3));
     harness.completeAllWrites();
     expect(
-      refusalOf(harness.step({ type: 'session-append', epoch: 1, entries: sliceLog(11, 12) })),
+      refusalOf(harness.step({ type: 'session-append', sessionNumber: 1, entries: sliceLog(11, 12) })),
     ).toBeNull();
     expect(harness.engine.session).toMatchObject({ mustInstall: false, end: at(12, 3) });
   });
@@ -339,8 +347,14 @@ describe('checkpoints, at a follower', () => {
       'c',
       catchUp({ term: 4, log, since: at(1, 1), position: 12, commit: 12, anchor: anchorAt(5, 1) }),
     );
-    expect(harness.engine.session).toMatchObject({ epoch: 1, mustInstall: false, anchor: anchorAt(9, 2) });
-    expect(refusalOf(harness.step({ type: 'session-append', epoch: 1, entries: sliceLog(4, 6) }))).toBeNull();
+    expect(harness.engine.session).toMatchObject({
+      sessionNumber: 1,
+      mustInstall: false,
+      anchor: anchorAt(9, 2),
+    });
+    expect(
+      refusalOf(harness.step({ type: 'session-append', sessionNumber: 1, entries: sliceLog(4, 6) })),
+    ).toBeNull();
     expect(persists(harness.step({ type: 'turn-end' }))).toEqual([]);
     expect(harness.engine.session?.end).toEqual(at(6, 2));
   });
@@ -351,7 +365,7 @@ describe('checkpoints, at a follower', () => {
     // This leader has a lower commit index, and its term table covers the log only that far.
     harness.receive('c', catchUp({ term: 4, log: [...LOG, 4], since: at(3, 1), position: 5 }));
     expect(harness.engine.session).toMatchObject({ end: at(5, 1), mustInstall: false, position: at(10, 3) });
-    const effects = harness.step({ type: 'session-append', epoch: 1, entries: sliceLog(6, 10) });
+    const effects = harness.step({ type: 'session-append', sessionNumber: 1, entries: sliceLog(6, 10) });
     expect(refusalOf(effects)).toBeNull();
     expect(persists(effects)).toMatchObject([{ truncateFrom: null, entries: [{ index: 8 }, {}, {}] }]);
     expect(harness.engine.session?.end).toEqual(at(10, 3));
@@ -363,7 +377,7 @@ describe('checkpoints, at a follower', () => {
     harness.completeAllWrites();
     harness.receive('c', catchUp({ term: 4, log: [...LOG, 4], since: at(3, 1), position: 6, through: 6 }));
     expect(
-      refusalOf(harness.step({ type: 'session-append', epoch: 1, entries: sliceLog(10, 12) })),
+      refusalOf(harness.step({ type: 'session-append', sessionNumber: 1, entries: sliceLog(10, 12) })),
     ).toBeNull();
     expect(harness.engine.session?.end).toEqual(at(12, 3));
   });
@@ -405,7 +419,7 @@ describe('checkpoints, at a follower', () => {
     const harness = behind();
     const [other] = sliceLog(2, 2);
     if (other === undefined) throw new Error('there is an entry 2');
-    const wrong = { type: 'session-install', epoch: 1, anchor: anchorAt(9, 2), stamp: 0 } as const;
+    const wrong = { type: 'session-install', sessionNumber: 1, anchor: anchorAt(9, 2), stamp: 0 } as const;
     expect(refusalOf(harness.step({ ...wrong, configuration: other }))).toMatch(/has no configuration/);
     expect(harness.engine.base).toEqual(at(0, 0));
     const grown = { ...genesis(configuration(['a', 'b', 'c', 'd'])), index: 4 as Index };

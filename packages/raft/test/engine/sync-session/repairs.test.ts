@@ -22,7 +22,7 @@ function damaged(): EngineHarness {
 }
 
 function install(harness: EngineHarness, index: number, term: number): readonly Effect[] {
-  const what = { epoch: 1, configuration: genesis(voters), stamp: 0 };
+  const what = { sessionNumber: 1, configuration: genesis(voters), stamp: 0 };
   return harness.step({ type: 'session-install', anchor: anchorAt(index, term), ...what });
 }
 
@@ -39,15 +39,17 @@ describe('a repair', () => {
     });
     const termAt = (index: number) => harness.engine.session?.termAt(index as Index);
     expect([termAt(5), termAt(8), termAt(9)]).toEqual([1, 2, undefined]);
-    expect(refusalOf(harness.step({ type: 'session-append', epoch: 1, entries: sliceLog(9, 10) }))).toMatch(
-      /is repairing the state/,
+    expect(
+      refusalOf(harness.step({ type: 'session-append', sessionNumber: 1, entries: sliceLog(9, 10) })),
+    ).toMatch(/is repairing the state/);
+    expect(refusalOf(harness.step({ type: 'session-finish', sessionNumber: 1, at: at(8, 2) }))).toMatch(
+      /corrupt/,
     );
-    expect(refusalOf(harness.step({ type: 'session-finish', epoch: 1, at: at(8, 2) }))).toMatch(/corrupt/);
   });
 
   it('postpones no campaign of one of several voters', () => {
     const harness = damaged();
-    harness.step({ type: 'session-progress', epoch: 1, isInstalling: true });
+    harness.step({ type: 'session-progress', sessionNumber: 1, isInstalling: true });
     for (let i = 0; i < 20 && harness.engine.role === 'follower'; i++) harness.tick();
     expect(harness.engine.role).toBe('pre-candidate');
   });
@@ -74,7 +76,7 @@ describe('a repair', () => {
     harness.completeAllWrites();
     expect(harness.engine.session).toMatchObject({ mustInstall: false, lacksEntries: false });
     const finish = (index: number, term: number): string | null =>
-      refusalOf(harness.step({ type: 'session-finish', epoch: 1, at: at(index, term) }));
+      refusalOf(harness.step({ type: 'session-finish', sessionNumber: 1, at: at(index, term) }));
     expect(finish(10, 3)).toMatch(/unknown/);
     expect(finish(8, 1)).toMatch(/has term 2, not 1/);
     expect(finish(8, 2)).toBeNull();
@@ -104,23 +106,27 @@ describe('a repair', () => {
       catchUp({ term: 3, log: LOG, since: at(8, 2), position: 11, anchor: anchorAt(11, 3) }),
     );
     expect(harness.engine.session).toMatchObject({
-      epoch: 1,
+      sessionNumber: 1,
       lacksEntries: true,
       mustInstall: true,
       end: at(9, 2),
     });
     expect(
-      refusalOf(harness.step({ type: 'session-append', epoch: 1, entries: sliceLog(10, 10) })),
+      refusalOf(harness.step({ type: 'session-append', sessionNumber: 1, entries: sliceLog(10, 10) })),
     ).toBeNull();
     // The leader has the missing entries in memory.
     const effects = harness.receive('b', { ...append(3, at(10, 3), [], 11), entries: sliceLog(11, 12) });
     expect(sessionEndReasons(effects)).toEqual([]);
-    expect(harness.engine.session).toMatchObject({ epoch: 1, lacksEntries: false, mustInstall: true });
+    expect(harness.engine.session).toMatchObject({
+      sessionNumber: 1,
+      lacksEntries: false,
+      mustInstall: true,
+    });
     expect(harness.engine.mayInstall(1, anchorAt(11, 3))).toBeNull();
     expect(refusalOf(install(harness, 11, 3))).toBeNull();
     harness.completeAllWrites();
     expect(harness.engine.view).toMatchObject({ last: at(12, 3), commit: 11 });
-    expect(refusalOf(harness.step({ type: 'session-finish', epoch: 1, at: at(11, 3) }))).toBeNull();
+    expect(refusalOf(harness.step({ type: 'session-finish', sessionNumber: 1, at: at(11, 3) }))).toBeNull();
   });
 
   it('makes an already open session one that must install', () => {
@@ -145,7 +151,7 @@ describe('a repair', () => {
     harness.now = harness.engine.nextDeadline();
     const effects = harness.step({
       type: 'session-install',
-      epoch: 1,
+      sessionNumber: 1,
       anchor: anchorAt(6, 2),
       configuration: genesis(configuration(['a'], ['b'])),
       stamp: 0,

@@ -143,23 +143,31 @@ function parseAnchor(words: ArgumentReader): Anchor {
   return anchorAt(index, term);
 }
 
-type SessionCommand = (world: World, words: ArgumentReader, epoch: number, node: TestNode) => Input;
+type SessionCommand = (world: World, words: ArgumentReader, sessionNumber: number, node: TestNode) => Input;
 
 const SESSION_COMMANDS: Readonly<Record<string, SessionCommand>> = {
-  append: (world, words, epoch) => {
+  append: (world, words, sessionNumber) => {
     const [first = '', last = first] = words.next('a range').split('..');
     const { disk } = world.node(words.option('from') ?? '');
     const entries = disk.durable.slice(toNumber(first) - 1, toNumber(last));
-    return { type: 'session-append', epoch, entries };
+    return { type: 'session-append', sessionNumber, entries };
   },
-  install: (world, words, epoch, node) => {
+  install: (world, words, sessionNumber, node) => {
     const anchor = parseAnchor(words);
     // Mark the checkpoint as agreed first, so that a restart finishes the install.
-    if (node.engine.mayInstall(epoch, anchor) === null) node.disk.anchor = anchor;
-    return { type: 'session-install', epoch, anchor, ...world.stateAt(anchor.at.index) };
+    if (node.engine.mayInstall(sessionNumber, anchor) === null) node.disk.anchor = anchor;
+    return { type: 'session-install', sessionNumber, anchor, ...world.stateAt(anchor.at.index) };
   },
-  commit: (_world, words, epoch) => ({ type: 'session-commit', epoch, at: toCursor(words.next('an entry')) }),
-  finish: (_world, words, epoch) => ({ type: 'session-finish', epoch, at: toCursor(words.next('an entry')) }),
+  commit: (_world, words, sessionNumber) => ({
+    type: 'session-commit',
+    sessionNumber,
+    at: toCursor(words.next('an entry')),
+  }),
+  finish: (_world, words, sessionNumber) => ({
+    type: 'session-finish',
+    sessionNumber,
+    at: toCursor(words.next('an entry')),
+  }),
 };
 
 /** The setup commands. If one of them has no effect, its trace does not have to say so. */
@@ -251,8 +259,8 @@ const COMMANDS: Readonly<Record<string, CommandHandler>> = {
     const ask = SESSION_COMMANDS[what];
     if (ask === undefined)
       throw new Error(`sessions ask to ${Object.keys(SESSION_COMMANDS).join(', ')}, not ${what}`);
-    const epoch = words.option('epoch') ?? `${node.engine.session?.epoch ?? 0}`;
-    world.sendInput(node, ask(world, words, toNumber(epoch), node));
+    const sessionNumber = words.option('number') ?? `${node.engine.session?.sessionNumber ?? 0}`;
+    world.sendInput(node, ask(world, words, toNumber(sessionNumber), node));
   },
   /** `checkpoint a 7.2` stores a complete, agreed checkpoint on node a. */
   checkpoint: (world, words) => {

@@ -145,14 +145,14 @@ export function effect(name: string, of: Exclude<Effect, { type: 'send' | 'persi
       return `${name} asks its disk for ${of.first}..${of.last}, ticket ${of.ticket}`;
     case 'session-opened': {
       const kept = of.entries.length === 0 ? '' : `, beyond it has ${entries(of.entries)}`;
-      return `${name} opens session ${of.epoch}: position ${cursor(of.position)}, ceiling ${of.ceiling}${kept}`;
+      return `${name} opens session ${of.sessionNumber}: position ${cursor(of.position)}, ceiling ${of.ceiling}${kept}`;
     }
     case 'session-moved':
-      return `${name} moves session ${of.epoch} on`;
+      return `${name} moves session ${of.sessionNumber} on`;
     case 'session-buffered':
       return `${name} keeps ${of.count} of the leader's entries after ${cursor(of.position)} aside`;
     case 'session-over':
-      return `${name} ends session ${of.epoch}: ${of.why}`;
+      return `${name} ends session ${of.sessionNumber}: ${of.why}`;
     case 'session-answer':
       return of.refusal === null
         ? `${name} grants what the session asks`
@@ -211,7 +211,7 @@ export function status({ name, alive, engine, disk }: TestNode, others: readonly
     ...(open === null
       ? []
       : [
-          `session ${open.epoch} has ${cursor(open.end)} of ${cursor(open.position)}, ceiling ${open.ceiling}${describeSessionGoal(open)}`,
+          `session ${open.sessionNumber} has ${cursor(open.end)} of ${cursor(open.position)}, ceiling ${open.ceiling}${describeSessionGoal(open)}`,
         ]),
     ...(view.doubt ? ['in doubt'] : []),
     ...(view.isDiskFull ? ['disk full'] : []),

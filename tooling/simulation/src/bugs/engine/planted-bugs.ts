@@ -124,9 +124,9 @@ export const BUGS: readonly Bug[] = [
       what: 'H17: A session may write after its end',
       seed: 3,
       file: SESSION_REQUESTS_FILE,
-      find: 'readonly Entry[]): string | null {\n  const session = sessionWithEpoch(core, epoch);',
+      find: 'readonly Entry[]): string | null {\n  const session = findOpenSession(core, sessionNumber);',
       replace:
-        'readonly Entry[]): string | null {\n  const session = sessionWithEpoch(core, core.session?.epoch ?? 0);',
+        'readonly Entry[]): string | null {\n  const session = findOpenSession(core, core.session?.sessionNumber ?? 0);',
       symptom: /is over, and still writes/,
     },
     'session-done-before-disk': {
