@@ -32,8 +32,8 @@ export interface CollectorDeps {
   readonly roots: () => readonly ChunkName[] | null;
 }
 
-/** The index's logical time and generation when a collection round started. */
-interface Round {
+/** The index's logical time and generation at the start of the mark phase. Newer chunks count as live. */
+interface MarkStart {
   readonly clock: number;
   readonly generation: number;
 }
@@ -114,30 +114,30 @@ export class Collector {
   /** Returns false if the round was given up. */
   *#collect(): Steps<boolean> {
     const { files } = this.#deps;
-    const round = yield* this.#mark();
-    if (round === null) return false;
-    const contents = yield* this.#measurePacks(round);
+    const markStart = yield* this.#mark();
+    if (markStart === null) return false;
+    const contents = yield* this.#measurePacks(markStart);
     const isHalfEmpty = ({ end }: Pack, { neededBytes }: PackUsage): boolean =>
       2 * (neededBytes === 0 ? 0 : roundUpToSector(HEAD_BYTES + neededBytes)) < end;
     // Replacing a pack with an unscanned part ends its rescans.
     const emptied = new Set(
       [...contents.keys()]
         .filter((pack) => pack.hasUnscanned || isHalfEmpty(pack, contents.get(pack) as PackUsage))
-        .filter((pack) => !this.#mayHoldLostChunk(pack, round)),
+        .filter((pack) => !this.#mayHoldLostChunk(pack, markStart)),
     );
     // Seal all the packs to be emptied before copying, or chunks could be copied into a pack that is about to be emptied.
     for (const pack of emptied) files.seal(pack);
     // The emptiest packs come first, because a full disk needs their space for the copies.
     for (const [pack, content] of [...contents].sort(([, a], [, b]) => a.neededBytes - b.neededBytes)) {
       if (this.#isStopped || this.#problems.unknown) return false;
-      if (emptied.has(pack)) yield* this.#compactPack(pack, content, round);
-      else yield* this.#unindexDead(pack, [...content.unneeded], round);
+      if (emptied.has(pack)) yield* this.#compactPack(pack, content, markStart);
+      else yield* this.#unindexDead(pack, [...content.unneeded], markStart);
     }
     return !this.#problems.unknown;
   }
 
   /** Starts a round and marks the live chunks. Returns null if they could not all be determined. */
-  *#mark(): Steps<Round | null> {
+  *#mark(): Steps<MarkStart | null> {
     const { index, journal, roots, leases } = this.#deps;
     index.clock += 1;
     // A lease without a root protects its chunks for the whole round, because a leased root may come to reference them meanwhile.
@@ -217,16 +217,16 @@ export class Collector {
   }
 
   /** A later scan may be able to read a lost chunk. If it was lost during this round, the next one finds out whether a tree needs it. */
-  #mayHoldLostChunk({ damagedIn = 0, hasUnscanned = false }: Pack, round: Round): boolean {
-    return damagedIn > round.generation || (this.#problems.incomplete && (damagedIn > 0 || hasUnscanned));
+  #mayHoldLostChunk({ damagedIn = 0, hasUnscanned = false }: Pack, markStart: MarkStart): boolean {
+    return damagedIn > markStart.generation || (this.#problems.incomplete && (damagedIn > 0 || hasUnscanned));
   }
 
-  #isNeeded(row: Row, round: Round): boolean {
+  #isNeeded(row: Row, markStart: MarkStart): boolean {
     const { index } = this.#deps;
-    return index.completeIn(row) >= round.generation || index.touchedAt(row) >= round.clock;
+    return index.completeIn(row) >= markStart.generation || index.touchedAt(row) >= markStart.clock;
   }
 
-  *#measurePacks(round: Round): Steps<ReadonlyMap<Pack, PackUsage>> {
+  *#measurePacks(markStart: MarkStart): Steps<ReadonlyMap<Pack, PackUsage>> {
     const { env, index, files } = this.#deps;
     const contents = new Map<Pack, PackUsage>();
     for (const pack of files.packs)
@@ -235,7 +235,7 @@ export class Collector {
     for (const row of index.rows()) {
       const pack = index.packOf(row);
       const content = pack === null ? undefined : contents.get(pack);
-      if (content !== undefined && this.#isNeeded(row, round)) {
+      if (content !== undefined && this.#isNeeded(row, markStart)) {
         content.needed.push(row);
         content.neededBytes += bytesInBatch(index.lengthOf(row));
       } else {
@@ -249,7 +249,7 @@ export class Collector {
   }
 
   /** Copies the live chunks of a pack, then removes the pack. */
-  *#compactPack(pack: Pack, content: PackUsage, round: Round): Steps<void> {
+  *#compactPack(pack: Pack, content: PackUsage, markStart: MarkStart): Steps<void> {
     const { index, env } = this.#deps;
     // Neighbouring chunks are read together.
     const needed = [...content.needed].sort((a, b) => index.offsetOf(a) - index.offsetOf(b));
@@ -266,13 +266,13 @@ export class Collector {
     }
     // The live chunks have been copied, unless they were damaged or unreadable. A chunk that was put, committed or leased meanwhile is live, and
     // prevents the pack's removal.
-    yield* this.#unindexDead(pack, [...needed, ...content.unneeded], round);
-    yield* this.#runInJournal(() => this.#removePack(pack, round));
+    yield* this.#unindexDead(pack, [...needed, ...content.unneeded], markStart);
+    yield* this.#runInJournal(() => this.#removePack(pack, markStart));
     if (pack.removed) env.meter.count('chunks.collected_bytes', bytes);
     else if (!this.#problems.unreadable) this.#deps.schedule.wake();
   }
 
-  *#unindexDeadNow(pack: Pack, rows: readonly Row[], round: Round): Steps<void> {
+  *#unindexDeadNow(pack: Pack, rows: readonly Row[], markStart: MarkStart): Steps<void> {
     const { index } = this.#deps;
     // The iteration includes roots that are leased while it runs. No chunk can be put during this job, so one walk per root is enough.
     const walked = new Set<ChunkName>();
@@ -283,20 +283,20 @@ export class Collector {
     }
     if (this.#problems.unknown) return;
     invariant(
-      /* mark: swept-is-not-whole */ index.wholeSince >= round.generation,
+      /* mark: swept-is-not-whole */ index.wholeSince >= markStart.generation,
       'no unmarked subtree counts as complete during a sweep',
     );
     // An index row may have been reused for another chunk meanwhile. The check then applies to that new chunk.
     for (const row of rows) {
-      if (index.packOf(row) === pack && !this.#isNeeded(row, round)) index.forget(row);
+      if (index.packOf(row) === pack && !this.#isNeeded(row, markStart)) index.forget(row);
     }
   }
 
   /** Removes dead chunks from the index. Their bytes stay in the pack, but the store treats them as missing. */
-  *#unindexDead(pack: Pack, rows: readonly Row[], round: Round): Steps<void> {
+  *#unindexDead(pack: Pack, rows: readonly Row[], markStart: MarkStart): Steps<void> {
     for (let at = 0; at < rows.length; at += ROWS_PER_REMOVAL) {
       const some = rows.slice(at, at + ROWS_PER_REMOVAL);
-      if (!(yield* this.#runInJournal(() => this.#unindexDeadNow(pack, some, round)))) return;
+      if (!(yield* this.#runInJournal(() => this.#unindexDeadNow(pack, some, markStart)))) return;
     }
   }
 
@@ -312,8 +312,8 @@ export class Collector {
     yield* files.write(good);
   }
 
-  *#removePack(pack: Pack, round: Round): Steps<void> {
-    if (this.#mayHoldLostChunk(pack, round)) return;
+  *#removePack(pack: Pack, markStart: MarkStart): Steps<void> {
+    if (this.#mayHoldLostChunk(pack, markStart)) return;
     // If any chunks were put into the pack, or put again, since the pack was examined, the pack stays until the next collection round.
     // So does a pack that is still being read: waiting for a read that hangs would stop all collection.
     if (pack.chunks === 0 && /* mark: unlink-waits-for-reads */ pack.reading === 0)

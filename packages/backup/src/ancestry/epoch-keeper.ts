@@ -17,7 +17,7 @@ import {
   listObjects,
   PLACEHOLDER_BODY,
 } from './epoch-objects.ts';
-import type { Leadership } from './leadership.ts';
+import type { GroupAccess } from './group-access.ts';
 import { findHistories, Line, objectsOf, type Placed } from './lines.ts';
 
 /** A new leader deletes nothing for this long. If it is a copy, the original sees its epoch within a minute, and archives an entry. */
@@ -27,8 +27,8 @@ const DELETE_AFTER_MS = 300_000;
 export class EpochKeeper implements HistoryKeeper {
   readonly layout = 2;
   replacesOldLayout = false;
-  /** The node's latest term as leader. */
-  leadership: Leadership;
+  /** The access to the group in this node's latest term as leader. */
+  group: GroupAccess;
   readonly #client: ArchiveClient;
   readonly #deleteAfterMs: number;
   /** The epochs that the archive has, by id. */
@@ -39,19 +39,19 @@ export class EpochKeeper implements HistoryKeeper {
   /** True if an epoch or a probe has disappeared since the last update. A probe is removed after a history was forgotten. */
   #hasLostKeys = false;
 
-  constructor(client: ArchiveClient, leadership: Leadership, deleteAfterMs = DELETE_AFTER_MS) {
+  constructor(client: ArchiveClient, group: GroupAccess, deleteAfterMs = DELETE_AFTER_MS) {
     this.#client = client;
-    this.leadership = leadership;
+    this.group = group;
     this.#deleteAfterMs = deleteAfterMs;
   }
 
   get delaysDeletion(): boolean {
-    const { announcedAt } = this.leadership;
+    const { announcedAt } = this.group;
     return announcedAt === null || this.#client.ports.clock.now() < announcedAt + this.#deleteAfterMs;
   }
 
   /** Returns the line of the applied entry: the log's epochs, continued by the archived ones. It is null if the log has none. */
-  ownLine(ancestry: Ancestry | null = this.leadership.ancestry.current()): Line | null {
+  ownLine(ancestry: Ancestry | null = this.group.ancestry.current()): Line | null {
     const last = ancestry?.epochs.at(-1);
     if (ancestry === null || last === undefined) return null;
     const known = new Map(this.#archived);
@@ -62,7 +62,7 @@ export class EpochKeeper implements HistoryKeeper {
   async listEpochs(signal: AbortSignal): Promise<EpochListing> {
     // An epoch that is stored during the listing may be absent from it.
     const lost = new Set([...this.#archived.keys(), ...this.#answeredProbes]);
-    const listing = await listEpochs(this.#client, this.leadership.source.cluster, signal);
+    const listing = await listEpochs(this.#client, this.group.source.cluster, signal);
     for (const epoch of listing.epochs) this.#archived.set(epoch.id, epoch);
     for (const name of [...listing.epochs.map(({ id }) => id), ...listing.probes]) lost.delete(name);
     for (const name of lost) {
@@ -75,19 +75,19 @@ export class EpochKeeper implements HistoryKeeper {
 
   /** Stores the epochs that the archive lacks, parents first. The caller may then store any object on the returned line. */
   async storeEpochs(signal: AbortSignal): Promise<Line | null> {
-    const { leadership } = this;
-    const ancestry = leadership.ancestry.current();
+    const { group } = this;
+    const ancestry = group.ancestry.current();
     const line = this.ownLine(ancestry);
     if (ancestry === null || line === null) return null;
-    const isInTerm = await leadership.isInTerm(ancestry);
+    const isInTerm = await group.isInTerm(ancestry);
     for (const epoch of ancestry.epochs) {
       if (this.#archived.has(epoch.id)) continue;
       const labels = encodeLabels({ host: epoch.host, origin: ancestry.origin });
-      await this.#client.put(epochKey(leadership.source.cluster, epoch), labels, signal);
+      await this.#client.put(epochKey(group.source.cluster, epoch), labels, signal);
       this.#archived.set(epoch.id, epoch);
     }
-    leadership.ancestry.noteRecorded(line.tip.epoch);
-    if (isInTerm) leadership.announcedAt ??= this.#client.ports.clock.now();
+    group.ancestry.noteRecorded(line.tip.epoch);
+    if (isInTerm) group.announcedAt ??= this.#client.ports.clock.now();
     return line;
   }
 
@@ -104,7 +104,7 @@ export class EpochKeeper implements HistoryKeeper {
       this.#answeredProbes.add(probe);
     }
     if (this.#otherLines(line).some((other) => other.contains(line.tip)))
-      await this.leadership.propose('appendEntry', signal);
+      await this.group.propose('appendEntry', signal);
   }
 
   async update(
@@ -176,7 +176,7 @@ export class EpochKeeper implements HistoryKeeper {
   #reportLoss({ lostEpoch, firstIndex }: Line): void {
     if (this.#reportedLosses.has(lostEpoch)) return;
     this.#reportedLosses.add(lostEpoch);
-    this.leadership.source.warn(
+    this.group.source.warn(
       `the archive has lost epoch ${lostEpoch} of another history, so all backups before index ${firstIndex} are kept; start that history's cluster, or remove the history with smalti forget`,
     );
   }

@@ -50,8 +50,8 @@ export class EpochLogUploader {
   async upload(signal: AbortSignal): Promise<void> {
     const { log } = this.#source;
     try {
-      const { leadership } = this.#keeper;
-      const isInTerm = await leadership.isInTerm({ index: leadership.ancestry.current()?.index ?? 0 });
+      const { group } = this.#keeper;
+      const isInTerm = await group.isInTerm({ index: group.ancestry.current()?.index ?? 0 });
       if (isInTerm && this.#earlyListing !== null) this.refresh();
       await this.#listIfRequested(isInTerm, signal);
       if (this.#earlyListing?.isArchiveAhead) return;

@@ -7,7 +7,7 @@ import {
   PLACEHOLDER_BODY,
   type Position,
 } from '../ancestry/epoch-objects.ts';
-import type { Leadership } from '../ancestry/leadership.ts';
+import type { GroupAccess } from '../ancestry/group-access.ts';
 import { Line } from '../ancestry/lines.ts';
 import type { ArchiveClient } from '../archive/archive-client.ts';
 import { manifestKey } from '../archive/layout.ts';
@@ -29,7 +29,7 @@ export class Handover {
   needsCheckpoint = false;
   readonly #client: ArchiveClient;
   readonly #keeper: EpochKeeper;
-  readonly #leadership: Leadership;
+  readonly #group: GroupAccess;
   /** The commit index when the old log stopped, until the archive records that. */
   #stoppedAt: number | null = null;
   /** The calendar time of the recorded end, while old objects may remain. */
@@ -40,10 +40,10 @@ export class Handover {
   /** The key of a manifest that `smalti forget --old-layout` would delete. */
   #expiredKey: string | null = null;
 
-  constructor(client: ArchiveClient, keeper: EpochKeeper, leadership: Leadership) {
+  constructor(client: ArchiveClient, keeper: EpochKeeper, group: GroupAccess) {
     this.#client = client;
     this.#keeper = keeper;
-    this.#leadership = leadership;
+    this.#group = group;
   }
 
   get mayForgetOld(): boolean {
@@ -55,9 +55,9 @@ export class Handover {
    * whether a recorded end is its own or a copy's.
    */
   async inspect(signal: AbortSignal): Promise<boolean> {
-    const [client, { cluster }] = [this.#client, this.#leadership.source];
-    const index = this.#leadership.ancestry.current()?.index ?? 0;
-    const isInTerm = await this.#leadership.isInTerm({ index });
+    const [client, { cluster }] = [this.#client, this.#group.source];
+    const index = this.#group.ancestry.current()?.index ?? 0;
+    const isInTerm = await this.#group.isInTerm({ index });
     if (!isInTerm && index < this.#endAhead) return false;
     // The credentials need not cover layout 1 if layout 2 shows that no handover is needed.
     const old = await listOldObjects(client, cluster, signal).catch(requireRefusal);
@@ -85,7 +85,7 @@ export class Handover {
 
   /** Call it after an upload of the old log. Later checkpoints get a bridge too, because after a gap that log names only those. */
   async storeBridges(manifest: Manifest, signal: AbortSignal): Promise<void> {
-    const { source } = this.#leadership;
+    const { source } = this.#group;
     const later = source.checkpoints().filter(({ anchor }) => anchor.index > manifest.anchor.index);
     const line = await this.#keeper.storeEpochs(signal);
     for (const each of [manifest, ...later]) {
@@ -105,9 +105,9 @@ export class Handover {
    * @param restorableIndex the last entry that a restore from layout 2 reaches.
    */
   async advance(restorableIndex: number | null, signal: AbortSignal): Promise<void> {
-    const { source } = this.#leadership;
+    const { source } = this.#group;
     if (this.needsCheckpoint || restorableIndex === null) return;
-    if (this.writesOldLog && (await this.#leadership.isInTerm({ index: restorableIndex })))
+    if (this.writesOldLog && (await this.#group.isInTerm({ index: restorableIndex })))
       [this.writesOldLog, this.#stoppedAt] = [false, source.log.commit];
     if (this.#stoppedAt === null || restorableIndex < this.#stoppedAt) return;
     const line = await this.#keeper.storeEpochs(signal);
@@ -140,7 +140,7 @@ export class Handover {
       clock.now() < this.#nextSurveyAt
     )
       return;
-    const { old } = await surveyCluster(client, this.#leadership.source.cluster, signal);
+    const { old } = await surveyCluster(client, this.#group.source.cluster, signal);
     this.#nextSurveyAt = clock.now() + SURVEY_EVERY_MS;
     const line = this.#keeper.ownLine();
     const past = old.filter(({ heirs }) => heirs.some((each) => line?.contains(each.line.tip)));

@@ -2,7 +2,7 @@ import { type CommittedLog, SmaltiError } from '@smalti/core';
 import type { Ancestry, AncestryPort } from '@smalti/core/internal';
 import { EpochKeeper } from '../ancestry/epoch-keeper.ts';
 import { EpochLogUploader } from '../ancestry/epoch-log-uploader.ts';
-import { Leadership } from '../ancestry/leadership.ts';
+import { GroupAccess } from '../ancestry/group-access.ts';
 import type { ArchiveClient } from '../archive/archive-client.ts';
 import type { ArchivedCheckpoint, Layout } from '../archive/layout.ts';
 import { ArchiveUploader } from '../legacy/archive-uploader.ts';
@@ -38,7 +38,7 @@ export class ArchiveWriter {
   readonly log: Pick<LogUploader, keyof LogUploader> = this.#routeLog();
   readonly #client: ArchiveClient;
   readonly #options: Omit<ArchiveWriterOptions, 'previous'>;
-  readonly #leadership: Leadership;
+  readonly #group: GroupAccess;
   readonly #keeper: EpochKeeper;
   readonly #uploaders: Readonly<Record<Layout, CheckpointUploader>>;
   readonly #logs: { readonly 1: LogUploader; readonly 2: EpochLogUploader };
@@ -59,15 +59,13 @@ export class ArchiveWriter {
     { previous, ...options }: ArchiveWriterOptions,
   ) {
     const { clock } = client.ports;
-    const leadership = new Leadership(source, ancestry, options.term ?? 0, clock);
-    const isSameCluster = previous !== undefined && previous.#leadership.source.cluster === source.cluster;
-    const keeper = isSameCluster
-      ? previous.#keeper
-      : new EpochKeeper(client, leadership, options.deleteAfterMs);
-    keeper.leadership = leadership;
+    const group = new GroupAccess(source, ancestry, options.term ?? 0, clock);
+    const isSameCluster = previous !== undefined && previous.#group.source.cluster === source.cluster;
+    const keeper = isSameCluster ? previous.#keeper : new EpochKeeper(client, group, options.deleteAfterMs);
+    keeper.group = group;
     this.#client = client;
     this.#options = options;
-    this.#leadership = leadership;
+    this.#group = group;
     this.#keeper = keeper;
     this.#uploaders = isSameCluster
       ? previous.#uploaders
@@ -76,7 +74,7 @@ export class ArchiveWriter {
       1: new LogUploader(client, { ...source, log: upToTerm(source.log, options.term ?? Infinity) }),
       2: new EpochLogUploader(client, source, keeper),
     };
-    this.#handover = new Handover(client, keeper, leadership);
+    this.#handover = new Handover(client, keeper, group);
     this.#waitsUntil = clock.now() + SWITCH_WAIT_MS;
   }
 
@@ -92,7 +90,7 @@ export class ArchiveWriter {
   /** An earlier checkpoint cannot be uploaded, because the log does not record its epoch. */
   get minCheckpointIndex(): number {
     if (this.#layout !== 2) return this.#layout === 1 ? 0 : Infinity;
-    return this.#leadership.ancestry.current()?.epochs[0]?.first ?? Infinity;
+    return this.#group.ancestry.current()?.epochs[0]?.first ?? Infinity;
   }
 
   /**
@@ -103,7 +101,7 @@ export class ArchiveWriter {
    */
   async prepare(signal: AbortSignal, mayWait = true): Promise<boolean> {
     if (this.#layout === 2) return false;
-    const { ancestry, source } = this.#leadership;
+    const { ancestry, source } = this.#group;
     const applied = ancestry.current();
     if (applied === null) return false;
     this.#hasEpochs ??= await this.#keeper.listEpochs(signal).then(
@@ -142,12 +140,12 @@ export class ArchiveWriter {
     applied: Ancestry,
     signal: AbortSignal,
   ): Promise<{ readonly reason: string; readonly kind: 'unapplied' | 'brief' | 'lasting' } | null> {
-    const leadership = this.#leadership;
+    const group = this.#group;
     const hasSwitched = applied.epochs.length > 0;
     if (!hasSwitched) {
-      if (!(await leadership.isInTerm(applied)))
+      if (!(await group.isInTerm(applied)))
         return { reason: 'the leader has not applied its log yet', kind: 'unapplied' };
-      const blockers = leadership.ancestry.blockers();
+      const blockers = group.ancestry.blockers();
       const reasons = blockers.map(({ id, reason }) =>
         reason === 'old'
           ? `member ${id} must be upgraded to a release after 0.6.0`
@@ -163,13 +161,13 @@ export class ArchiveWriter {
     if (this.#inspection === null || at - this.#inspection.at >= INSPECT_EVERY_MS)
       this.#inspection = { at, obstacle: await this.#inspectLocation(hasSwitched, signal) };
     if (this.#inspection.obstacle !== null) return { reason: this.#inspection.obstacle, kind: 'lasting' };
-    const failure = hasSwitched ? null : await leadership.propose('switchLayout', signal);
+    const failure = hasSwitched ? null : await group.propose('switchLayout', signal);
     return failure === null ? null : { reason: `the switch was not committed: ${failure}`, kind: 'brief' };
   }
 
   /** Returns the reason why this location cannot take layout 2, or null. */
   async #inspectLocation(hasSwitched: boolean, signal: AbortSignal): Promise<string | null> {
-    const [client, { source }, { isRequested, everyMs }] = [this.#client, this.#leadership, this.#options];
+    const [client, { source }, { isRequested, everyMs }] = [this.#client, this.#group, this.#options];
     const other =
       this.#hasEpochs || isRequested ? null : await findOtherWriter(client, source, everyMs, signal);
     if (other !== null)
@@ -185,7 +183,7 @@ export class ArchiveWriter {
 
   async #usesOldLayout(signal: AbortSignal): Promise<boolean> {
     if (this.#layout === 1) return true;
-    const { cluster } = this.#leadership.source;
+    const { cluster } = this.#group.source;
     this.#hasOldObjects ??= (await listOldObjects(this.#client, cluster, signal)).length > 0;
     return this.#hasOldObjects;
   }

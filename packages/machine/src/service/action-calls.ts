@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import type { ActionHandle, Leadership } from '@smalti/core/internal';
+import type { ActionHandle, TaskRunnerHost } from '@smalti/core/internal';
 import { type CallKind, outcomeOf, tryEncode } from '../call-input.ts';
 import type { HandlerTable } from '../handler-table.ts';
 import { serviceCall } from './codecs.ts';
@@ -24,7 +24,7 @@ class CallPromise extends Promise<unknown> {
 /** Sends the calls of one attempt of an action. They have their own handle, so they keep their order and delay no claim. */
 export class ActionCalls {
   readonly functions: Pick<ServiceActionContext, 'commands' | 'queries'>;
-  readonly #leadership: Leadership;
+  readonly #leadership: TaskRunnerHost;
   readonly #signal: AbortSignal;
   readonly #onUnobserved: (name: string, error: unknown) => void;
   readonly #unsettled = new Set<Promise<unknown>>();
@@ -38,7 +38,7 @@ export class ActionCalls {
   /** @param onUnobserved receives the error of each call that the action has not awaited by its end. */
   constructor(
     { commands, queries }: HandlerTable,
-    leadership: Leadership,
+    leadership: TaskRunnerHost,
     signal: AbortSignal,
     onUnobserved: (name: string, error: unknown) => void,
   ) {

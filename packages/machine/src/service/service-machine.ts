@@ -5,7 +5,6 @@ import {
   type CallOrigin,
   type CommandTurns,
   type DefinedCall,
-  type Leadership,
   type ReadSetShare,
   type RoundCall,
   SERVICE,
@@ -13,6 +12,7 @@ import {
   type ServiceHooks,
   type ServiceHost,
   type ServiceStats,
+  type TaskRunnerHost,
   type TrackedQuery,
 } from '@smalti/core/internal';
 import { decodeText, encodeText } from '../binary-string.ts';
@@ -143,7 +143,7 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     }
   }
 
-  lead(leadership: Leadership): void {
+  lead(leadership: TaskRunnerHost): void {
     this.#taskRunner = new TaskRunner(this.#table, this.#attached.runs, leadership, {
       openScope: () => new HandlerScope(this.store, this.diagnostics.warn),
       logsWrites: () => this.logsWrites,

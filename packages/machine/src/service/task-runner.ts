@@ -1,5 +1,5 @@
 import { onAbort, RejectCommand, SmaltiError, type Timer } from '@smalti/core';
-import { type Leadership, runDetached, ServiceReason, wasTerminated } from '@smalti/core/internal';
+import { runDetached, ServiceReason, type TaskRunnerHost, wasTerminated } from '@smalti/core/internal';
 import type { Action } from '../handler-table.ts';
 import type { HandlerScope } from '../machine-map.ts';
 import { inputCodec } from '../value-codec.ts';
@@ -52,7 +52,7 @@ export class TaskRunner {
   nextAt = 0;
   readonly #table: ServiceTable;
   readonly #runs: LimitedRuns;
-  readonly #leadership: Leadership;
+  readonly #leadership: TaskRunnerHost;
   readonly #state: ReplicaState;
   /** The repetitions whose plans are in flight. */
   readonly #planning = new Set<string>();
@@ -76,7 +76,7 @@ export class TaskRunner {
   #isPollDue = false;
   #timer: Timer | undefined;
 
-  constructor(table: ServiceTable, runs: LimitedRuns, leadership: Leadership, state: ReplicaState) {
+  constructor(table: ServiceTable, runs: LimitedRuns, leadership: TaskRunnerHost, state: ReplicaState) {
     this.#table = table;
     this.#runs = runs;
     this.#leadership = leadership;

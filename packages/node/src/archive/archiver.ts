@@ -72,7 +72,7 @@ export interface ArchiverDeps {
 }
 
 /** The archiver's state during one period of leadership. Times are on the monotonic clock. */
-interface Leadership {
+interface LeaderUploadState {
   readonly cluster: ClusterId;
   readonly term: number;
   readonly electedAt: number;
@@ -113,9 +113,9 @@ export class Archiver {
   readonly #uploadCounts = { done: 0, failed: 0 };
   readonly #log: CommittedLog;
   readonly #entryDater: ArchiveCalendar;
-  #leadership: Leadership | null = null;
+  #leadership: LeaderUploadState | null = null;
   /** The last leadership that has ended, which may still be uploading its log. */
-  #previousLeadership: Leadership | null = null;
+  #previousLeadership: LeaderUploadState | null = null;
   /** The promise of the previous backup, which may still be cleaning up after an abort. */
   #runningBackup = Promise.resolve();
   #timer: Timer | null = null;
@@ -251,7 +251,7 @@ export class Archiver {
     await memory.close();
   }
 
-  async #uploadRest(last: Leadership, isArchived: () => boolean): Promise<void> {
+  async #uploadRest(last: LeaderUploadState, isArchived: () => boolean): Promise<void> {
     await last.log.flush();
     if (last === this.#leadership && last.log.restorableIndex === null) {
       // The archive has no checkpoint yet that the log can follow. A preparation that began earlier may end without an upload.
@@ -269,7 +269,7 @@ export class Archiver {
   }
 
   /** Layout 2 holds only applied entries, so this uploads again once the applier has caught up, or has had its time. */
-  async #flushCommitted(leadership: Leadership): Promise<void> {
+  async #flushCommitted(leadership: LeaderUploadState): Promise<void> {
     const { ancestry, platform } = this.#deps;
     const { log, writer } = leadership;
     const commit = leadership === this.#leadership ? this.#log.commit : leadership.lastCommit;
@@ -309,7 +309,7 @@ export class Archiver {
   }
 
   /** Decides whether to upload the newest checkpoint, to take a new one for the upload, or neither. */
-  #planUpload(leadership: Leadership): 'newest' | 'new' | null {
+  #planUpload(leadership: LeaderUploadState): 'newest' | 'new' | null {
     const { group, platform, everyMs } = this.#deps;
     if (leadership.writer.status.layout === null) return null;
     if (leadership.needsCheckpoint) return 'new';
@@ -330,7 +330,7 @@ export class Archiver {
     return !isDue || (leadership.error !== null && now - leadership.takenAt >= everyMs) ? 'new' : 'newest';
   }
 
-  #beginLeadership(cluster: ClusterId, term: number): Leadership {
+  #beginLeadership(cluster: ClusterId, term: number): LeaderUploadState {
     const { checkpoints, createWriter, everyMs, platform } = this.#deps;
     const now = platform.clock.now();
     this.#previousLeadership?.log.abort();
@@ -373,7 +373,7 @@ export class Archiver {
         this.#uploadCounts.failed += 1;
       },
     });
-    const leadership: Leadership = {
+    const leadership: LeaderUploadState = {
       cluster,
       term,
       electedAt: now,
@@ -416,7 +416,7 @@ export class Archiver {
   }
 
   /** If this node is a copy, the original's later backups contradict the index and time of its election. */
-  async #rememberElection({ cluster, ended }: Leadership): Promise<void> {
+  async #rememberElection({ cluster, ended }: LeaderUploadState): Promise<void> {
     await this.#readBarrier(ended.signal);
     const [entry] = await this.#log.read(this.#log.commit, 1);
     if (entry !== undefined && !ended.signal.aborted)
@@ -429,7 +429,7 @@ export class Archiver {
     await group.readBarrier({ signal });
   }
 
-  async #backUp(leadership: Leadership): Promise<void> {
+  async #backUp(leadership: LeaderUploadState): Promise<void> {
     const { ancestry, platform } = this.#deps;
     const { clock, logger } = platform;
     const { signal } = leadership.ended;
@@ -474,7 +474,7 @@ export class Archiver {
     }
   }
 
-  async #uploadCheckpoint(leadership: Leadership, isScheduled: boolean): Promise<void> {
+  async #uploadCheckpoint(leadership: LeaderUploadState, isScheduled: boolean): Promise<void> {
     const { checkpoints, client, memory, platform } = this.#deps;
     const startedAt = platform.clock.now();
     if (isScheduled) {
@@ -502,7 +502,7 @@ export class Archiver {
   }
 
   /** Uploads a skipped checkpoint from before a large deletion. A failure must not hold up the newest checkpoint. */
-  async #uploadBeforeDrop(leadership: Leadership): Promise<void> {
+  async #uploadBeforeDrop(leadership: LeaderUploadState): Promise<void> {
     const { logger } = this.#deps.platform;
     const manifest = leadership.policy.takeBeforeDrop(this.#uploadableCheckpoints(leadership));
     if (manifest === undefined) return;
@@ -519,7 +519,7 @@ export class Archiver {
     }
   }
 
-  async #upload(manifest: Manifest, { cluster, writer, ended: { signal } }: Leadership) {
+  async #upload(manifest: Manifest, { cluster, writer, ended: { signal } }: LeaderUploadState) {
     const { checkpoints, client, memory, platform } = this.#deps;
     const { clock, scheduler } = platform;
     const timeSlice = new TimeSlice(clock, scheduler, { ms: SLICE_MS, most: Number.POSITIVE_INFINITY });
@@ -556,7 +556,7 @@ export class Archiver {
   }
 
   /** Returns the agreed checkpoints, oldest first, that the writer accepts, and that the log's later entries can date. */
-  #uploadableCheckpoints({ writer }: Leadership): Manifest[] {
+  #uploadableCheckpoints({ writer }: LeaderUploadState): Manifest[] {
     const manifests = this.#deps.checkpoints.store.manifests();
     return manifests.filter(
       ({ agreed, anchor }) => agreed && anchor.index >= Math.max(this.#log.base, writer.minCheckpointIndex),

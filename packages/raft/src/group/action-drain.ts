@@ -21,7 +21,7 @@ export class ActionDrain {
     this.#service = service;
   }
 
-  /** Implements `Leadership.isDraining`. */
+  /** Implements `TaskRunnerHost.isDraining`. */
   get isDraining(): boolean {
     const { self, consensus, platform } = this.#group;
     if (this.#stopDeadline !== null || platform.clock.now() < this.#handover.lapsesAt) return true;

@@ -10,7 +10,7 @@ export interface MemberPlacement extends EmbeddedOptions {
   readonly isInWorker: boolean;
 }
 
-export interface Leadership {
+export interface LeaderReport {
   readonly term: number;
   readonly leader: string | null;
   readonly leads: boolean;
@@ -18,7 +18,7 @@ export interface Leadership {
 
 interface OpenedMember {
   readonly smalti: Collections;
-  readLeadership(): Leadership;
+  readLeadership(): LeaderReport;
 }
 
 const BUILD_FOLDER = 'packages/smalti/dist';
@@ -48,7 +48,7 @@ async function openOnThisThread(placement: MemberPlacement): Promise<OpenedMembe
 export async function openMember(placement: MemberPlacement): Promise<OpenedMember> {
   if (!placement.isInWorker) return openOnThisThread(placement);
   const worker = new Worker(import.meta.filename, { workerData: placement });
-  let [report] = (await once(worker, 'message')) as [{ address: string; leadership: Leadership }];
+  let [report] = (await once(worker, 'message')) as [{ address: string; leadership: LeaderReport }];
   worker.on('message', (next: typeof report) => {
     report = next;
   });

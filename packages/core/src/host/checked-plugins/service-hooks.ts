@@ -139,8 +139,8 @@ export interface ActionHandle {
   close(): void;
 }
 
-/** The scheduler of a service uses this interface for one term of its node's leadership. */
-export interface Leadership {
+/** A service runs its scheduled tasks through this interface, for one term in which its node leads. */
+export interface TaskRunnerHost {
   /** Aborts when the node stops leading, or closes. */
   readonly signal: AbortSignal;
   /** Returns the group time. */
@@ -286,7 +286,7 @@ export interface QueryHooks {
 /** The leader runs scheduled tasks, and operators manage them, through these hooks. */
 export interface TaskHooks {
   /** Runs the scheduled tasks until the signal aborts. The node must have applied an entry of its own term. */
-  lead(leadership: Leadership): void;
+  lead(host: TaskRunnerHost): void;
   /** Leader only: returns the group time at which the next task is due, infinity if there is none, or 0 while one is in flight. */
   nextTaskAt(): number;
   /** Leader only: lists the tasks of actions from their claims to their recorded results. */

@@ -125,7 +125,7 @@ export const DATA_BUGS: readonly Bug[] = [
       what: 'An idle leader archives no entry when it sees the epoch of a copy',
       seed: 2,
       file: 'packages/backup/src/ancestry/epoch-keeper.ts',
-      find: "await this.leadership.propose('appendEntry', signal);",
+      find: "await this.group.propose('appendEntry', signal);",
       replace: ';',
     },
   }),

@@ -6,7 +6,7 @@ import type { LogSource } from '../upload/segment-upload.ts';
 const ENTRY_TIMEOUT_MS = 10_000;
 
 /** The writer's access to its group during one term. */
-export class Leadership {
+export class GroupAccess {
   readonly source: LogSource;
   readonly ancestry: AncestryPort;
   /** When the archive first had an epoch of this term, on the monotonic clock. Other writers can see this leader from then on. */
