@@ -4,7 +4,7 @@ import { SmaltiError } from '@smalti/core';
 import { IDENTITY_FILE } from '@smalti/core/steps';
 import { retryFileCall, syncFolder } from '@smalti/platform-node';
 import { exists } from './create.ts';
-import { NODE_FOLDERS, NODE_LOCK } from './layout.ts';
+import { HELD_LOCK_FILE, NODE_FOLDERS, NODE_LOCK } from './layout.ts';
 import { listDirectory, lockDirectory, type Release } from './lock.ts';
 
 /* `smalti restore` and `smalti recover` build a data directory before a node starts in it. */
@@ -21,6 +21,17 @@ export async function refuseUnfinished(data: string, setting = '--data'): Promis
   const text =
     'holds an unfinished restore: run the same smalti restore or smalti recover command again, which starts over';
   throw new SmaltiError('STORAGE_CORRUPT', `${setting} ${resolve(data)}: ${text}`, { details: { data } });
+}
+
+/**
+ * Refuses a directory that a restore is still building. Only an attempt to take the lock reveals a restore in
+ * another container.
+ * @throws SmaltiError `STORAGE_LOCKED`.
+ */
+export async function refuseRunningRestore(data: string): Promise<void> {
+  // The attempt would create a missing lock file.
+  if (!(await isUnfinished(data)) || !(await exists(join(data, HELD_LOCK_FILE)))) return;
+  await (await lockDirectory(data, NODE_LOCK, 'smalti restore or smalti recover'))();
 }
 
 /**

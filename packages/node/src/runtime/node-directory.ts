@@ -8,7 +8,7 @@ import { LastStartRecord } from '../data-directory/last-start.ts';
 import { storeId } from '../data-directory/owner.ts';
 import { markRemoved, renewIfRemoved } from '../data-directory/removed-marker.ts';
 import { RestoreMarker } from '../data-directory/restore-marker.ts';
-import { refuseUnfinished } from '../data-directory/restore-target.ts';
+import { refuseRunningRestore, refuseUnfinished } from '../data-directory/restore-target.ts';
 import type { StartWatch } from '../data-directory/start-watch.ts';
 import { isKeyspace } from '../machine/node-machine.ts';
 import type { NodePlugins } from '../plugins/node-plugins.ts';
@@ -44,6 +44,7 @@ export class NodeDirectory {
     const settings = this.#settings;
     const dataName = settingName(settings, 'data');
     await watch.during(checkDirectory(settings.data, dataName));
+    await watch.during(refuseRunningRestore(settings.data));
     await watch.during(refuseUnfinished(settings.data, dataName));
     await watch.during(refuseAbandoned(settings.data, dataName));
     const pinned = settings.ephemeral ? await watch.during(this.#resetIfRemoved(settings.data)) : null;
@@ -56,6 +57,7 @@ export class NodeDirectory {
   async claim({ clock, logger }: Platform): Promise<ClaimedJoinOptions> {
     const { data, id, listen, resp, http, peers, join, discover, ephemeral } = this.#settings;
     const dataName = settingName(this.#settings, 'data');
+    await refuseUnfinished(data, dataName);
     await refuseAbandoned(data, dataName);
     if (listen === '') await storeId(data, id);
     const { machine, plugins } = this.#node;

@@ -1,11 +1,14 @@
-import { cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freeAddress } from '@smalti/config/free-port';
 import { SmaltiError, silentLogger } from '@smalti/core';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { HELD_LOCK_FILE, NODE_LOCK } from '../../src/data-directory/layout.ts';
+import type { LogStoreContext } from '@smalti/raft';
+import { memoryStore } from '@smalti/storage-memory';
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { HELD_LOCK_FILE, NODE_FOLDERS, NODE_LOCK } from '../../src/data-directory/layout.ts';
 import { lockDirectory } from '../../src/data-directory/lock.ts';
+import { beginRestore, finishRestore } from '../../src/data-directory/restore-target.ts';
 import type { MemberOptions } from '../../src/embedded/generated/options.ts';
 import { openMember } from '../../src/embedded/open-member.ts';
 import { startWhenDirectoryIsFree } from '../../src/runtime/directory-wait.ts';
@@ -17,8 +20,9 @@ const PORT_TAKEN = new SmaltiError('ADDRESS_IN_USE', 'port taken');
 let data: string;
 beforeEach(() => {
   data = mkdtempSync(join(tmpdir(), 'smalti-directory-wait-'));
+  // Unlike `afterEach`, this runs after the members of the test have closed.
+  onTestFinished(() => rmSync(data, { recursive: true, force: true, maxRetries: 5 }));
 });
-afterEach(() => rmSync(data, { recursive: true, force: true, maxRetries: 5 }));
 
 /** Makes the lock that this process holds look like the lock of another process. */
 const disguiseHolder = (): void => writeFileSync(join(data, NODE_LOCK), `${OTHER}\n`);
@@ -142,6 +146,31 @@ describe('a member', () => {
     disguiseHolder();
     const next = await open({ ...options, directoryTimeoutMs: '1m', logger: { warn: () => old.close() } });
     expect(next.group.status().cluster).toBe(cluster);
+  });
+
+  it('reports a running restore as the holder, and a killed one as unfinished', async () => {
+    const { release } = await beginRestore(data);
+    onTestFinished(release);
+    await expect(open({})).rejects.toMatchObject({ code: 'STORAGE_LOCKED' });
+    await release();
+    await expect(open({})).rejects.toMatchObject({ code: 'STORAGE_CORRUPT' });
+  });
+
+  it('starts after the restore for which it has waited', async () => {
+    const { release } = await beginRestore(data);
+    onTestFinished(release);
+    disguiseHolder();
+    const warn = vi.fn(() => void finishRestore(data).then(release));
+    await open({ directoryTimeoutMs: '1m', logger: { warn } });
+    expect(warn).toHaveBeenCalledOnce();
+  });
+
+  it('refuses a restore that began and was killed during its start', async () => {
+    const logStore = (context: LogStoreContext) => {
+      mkdirSync(join(data, NODE_FOLDERS.unfinishedRestore));
+      return memoryStore(context);
+    };
+    await expect(open({ plugins: { logStore } })).rejects.toThrow('holds an unfinished restore');
   });
 
   it('uses the id that another process has stored during the wait', async () => {
