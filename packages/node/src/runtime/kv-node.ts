@@ -364,7 +364,9 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     closers.push(async () => await this.audit?.close());
     closers.push(async () => await saver?.close());
     closers.push(async () => {
-      const closed = node.close();
+      const closed = settings.ephemeral
+        ? this.#directory.closeAndMarkIfRemoved().finally(() => node.close())
+        : node.close();
       // The stores wait for the calls that the watch holds back. After a loss they cannot close cleanly, and that loss is logged already.
       this.#fileWatch?.close();
       await (this.fileLoss === null ? closed : closed.catch(() => {}));

@@ -47,7 +47,7 @@ export class NodeDirectory {
     await watch.during(refuseRunningRestore(settings.data));
     await watch.during(refuseUnfinished(settings.data, dataName));
     await watch.during(refuseAbandoned(settings.data, dataName));
-    const pinned = settings.ephemeral ? await watch.during(this.#resetIfRemoved(settings.data)) : null;
+    const pinned = settings.ephemeral ? await watch.during(renewIfRemoved(settings.data)) : null;
     await refuseUnreachable(settings, logger);
     await refuseJoiningItself(settings, logger);
     return settings.cluster ?? pinned;
@@ -90,14 +90,18 @@ export class NodeDirectory {
   }
 
   /**
-   * Moves the data of a removed member aside. If this node is removed while it runs, the directory is marked on close, so that the next
-   * start does the same. Returns the cluster to rejoin, or null.
+   * Closes the group of an ephemeral node, which leaves it, and marks the directory if the node has been
+   * removed. The next start then moves the data aside. The directory must still be locked, because another
+   * process may be waiting for it.
    */
-  async #resetIfRemoved(data: string): Promise<string | null> {
-    this.#closers.push(async () => {
-      const status = this.#node.group?.status();
-      if (status?.removed && status.cluster !== null) await markRemoved(data, status.cluster);
-    });
-    return renewIfRemoved(data);
+  async closeAndMarkIfRemoved(): Promise<void> {
+    const { group } = this.#node;
+    const { data } = this.#settings;
+    try {
+      await group?.close();
+    } finally {
+      const status = group?.status();
+      if (data !== '' && status?.removed && status.cluster !== null) await markRemoved(data, status.cluster);
+    }
   }
 }
