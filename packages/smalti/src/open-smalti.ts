@@ -102,7 +102,7 @@ const SHARED_INSTANCES = Symbol.for('smalti.shared');
  * import { sharedSmalti } from 'smalti';
  *
  * export async function countVisit(page: string): Promise<void> {
- *   const smalti = await sharedSmalti({ data: './data' });
+ *   const smalti = await sharedSmalti({ data: '/var/lib/my-app' }); // outside the folders that a build deletes
  *   await smalti.map<number>('hits').increment(page, 1);
  * }
  * ```
@@ -126,18 +126,20 @@ async function openShared(options: Partial<MemberOptions> = {}): Promise<AsyncDi
 
 function warnOfIgnoredMachine(opened: OpenedMember, { machine, logger }: Partial<MemberOptions>): void {
   if (!machine || machine === opened.machine) return;
+  const warning = ignoredMachineWarning(opened.machine, machine);
+  if (warning === null) return;
   // The factory of a hand-written machine is often a new closure in each call, so all of them share one warning.
   const subject = isMachineDefinition(machine) ? machine : opened;
   opened.ignored ??= new WeakSet();
   if (opened.ignored.has(subject)) return;
   opened.ignored.add(subject);
-  const warning = ignoredMachineWarning(opened.machine, machine);
-  if (warning !== null) toLogger(logger).warn(warning, {});
+  toLogger(logger).warn(warning, {});
 }
 
 function ignoredMachineWarning(running: MemberOptions['machine'], ignored: unknown): string | null {
-  const [runningName, ignoredName] = [running, ignored].map((machine) =>
-    isMachineDefinition(machine) ? machine.signature : Boolean(machine),
+  // A definition and an opener have a signature. The factory of a hand-written machine has none.
+  const [runningName, ignoredName] = [running, ignored].map(
+    (machine) => Reflect.get(Object(machine), 'signature') ?? Boolean(machine),
   );
   if (runningName !== ignoredName)
     return 'sharedSmalti was called with another machine than the open instance runs, and ignores it: pass the same machine in every call, or give each machine its own data directory';

@@ -2,6 +2,7 @@ import { cpSync, existsSync, globSync, mkdtempSync, rmSync, statSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freeAddresses } from '@smalti/config/free-port';
+import { noopMachine } from '@smalti/core';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { defineService, openSmalti, type Smalti, sharedSmalti } from '../src/index.ts';
 
@@ -169,6 +170,19 @@ describe('sharedSmalti', () => {
     const machine = defineService({ name: 'test/shared', state: {}, commands: { a() {} } });
     await using _instance = await sharedSmalti({ ...first, logger });
     await sharedSmalti({ machine, logger: { warn } });
+    expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringMatching(/its own data directory$/)]);
+  });
+
+  it('warns in production of an opener with another signature', async () => {
+    vi.stubEnv('NODE_ENV', 'production');
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const warn = vi.fn();
+    const opener = (signature: string) => ({ signature, open: noopMachine });
+    const { signature } = noopMachine();
+    await using _instance = await sharedSmalti({ machine: opener(signature), logger });
+    await sharedSmalti({ machine: opener(signature), logger: { warn } });
+    expect(warn).not.toHaveBeenCalled();
+    await sharedSmalti({ machine: opener('test/other'), logger: { warn } });
     expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringMatching(/its own data directory$/)]);
   });
 
