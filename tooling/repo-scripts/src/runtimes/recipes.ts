@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { connect } from 'node:net';
 import { delimiter, dirname, join } from 'node:path';
 import { freePort } from '@smalti/config/free-port';
 import { until } from '@smalti/config/until';
@@ -167,7 +168,7 @@ function assertNoDataInBuild(): void {
   assert.deepEqual(tracing, [], 'the build has traced the data directory');
 }
 
-/** Reloads the application during a job, while another job waits. */
+/** Reloads the application during a job, while another job waits and a client keeps its connection open. */
 export function tryPm2Recipe(): Promise<void> {
   const [app = '', ecosystem = ''] = codeBlocks('operating/deployment.md', 'pm2');
   const files = { 'pm2/app.mjs': app, 'pm2/ecosystem.config.cjs': ecosystem, 'pm2/mail.js': MAIL_SOURCE };
@@ -183,11 +184,15 @@ export function tryPm2Recipe(): Promise<void> {
       await request(`http://127.0.0.1:${port}/slow`);
       await untilLogged('start slow');
       await request(`http://127.0.0.1:${port}/next`);
+      const lasting = connect(port, '127.0.0.1').on('error', () => {});
+      await once(lasting, 'connect');
       pm2('reload', 'app');
+      lasting.destroy();
       await request(`http://127.0.0.1:${port}/last`);
       await untilLogged('end last');
       const attempts = ['slow', 'next', 'last'].flatMap((name) => [`start ${name}`, `end ${name}`]);
       assert.deepEqual(mailLog(), attempts);
+      assert.doesNotMatch(readFileSync(join(env.PM2_HOME, 'pm2.log'), 'utf8'), /SIGKILL/);
       // Without the wait, pm2 could hide a failed start by restarting the process.
       const errors = readFileSync(join(env.PM2_HOME, 'logs/app-error-0.log'), 'utf8');
       assert.match(errors, /^[^\n]*waiting up to 60000 ms for another process[^\n]*\n$/);
