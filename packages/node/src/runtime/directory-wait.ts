@@ -16,6 +16,8 @@ import type { AllSettings } from '../settings/settings.ts';
 const POLL_PAUSE_MS = 50;
 /** The shortest pause after a refused start. Only a start reveals a holder in another container. */
 const RETRY_PAUSE_MS = 250;
+/** How long a taken port is retried although no holder is known. A node binds its ports before it locks. */
+const PORT_GRACE_MS = 3_000;
 
 type WaitSettings = Pick<AllSettings, 'data' | 'directoryTimeoutMs' | 'origin'>;
 
@@ -38,18 +40,28 @@ export async function startWhenDirectoryIsFree<T>(
   const { data, directoryTimeoutMs = 0 } = settings;
   if (data === '') return await start(false);
   const deadline = clock.now() + directoryTimeoutMs;
+  let portDeadline: number | undefined;
+  let hasSeenHolder = false;
   for (let hasWaited = false; ; hasWaited = true) {
     let conflict = directoryTimeoutMs > 0 ? await findConflict(data) : null;
     const pauseMs = conflict === null ? RETRY_PAUSE_MS : POLL_PAUSE_MS;
+    let isHolder = true;
     try {
       if (conflict === null) return await start(hasWaited);
     } catch (error) {
-      if (!(error instanceof SmaltiError && (await isCausedByHolder(error, data, hasWaited)))) throw error;
+      if (!isInUseError(error)) throw error;
+      const holder = await findLiveHolder(data, NODE_LOCK);
+      if (holder?.isThisProcess) throw error;
+      // A stopping node releases its directory before its ports.
+      isHolder = holder !== null || error.code === 'STORAGE_LOCKED' || hasSeenHolder;
+      portDeadline ??= Math.min(deadline, clock.now() + PORT_GRACE_MS);
+      if (!isHolder && clock.now() >= portDeadline) throw error;
       conflict = error;
     }
     const leftMs = deadline - clock.now();
     if (leftMs <= 0) throw withAdvice(conflict, settings);
-    if (!hasWaited) {
+    if (isHolder && !hasSeenHolder) {
+      hasSeenHolder = true;
       const text = `startup is waiting up to ${directoryTimeoutMs} ms for another process to release the data directory`;
       logger.warn(`${text}: ${conflict.message}`, { code: conflict.code });
     }
@@ -70,13 +82,8 @@ async function findConflict(directory: string): Promise<SmaltiError | null> {
   return new SmaltiError('STORAGE_LOCKED', message, { details: { directory } });
 }
 
-/** Returns true if a start can succeed once another process, which uses the same directory, has stopped. */
-async function isCausedByHolder({ code }: SmaltiError, data: string, hasWaited: boolean): Promise<boolean> {
-  if (code !== 'STORAGE_LOCKED' && code !== 'ADDRESS_IN_USE') return false;
-  const holder = await findLiveHolder(data, NODE_LOCK);
-  if (holder !== null) return !holder.isThisProcess;
-  // A stopping node releases its directory before its ports.
-  return code === 'STORAGE_LOCKED' || hasWaited;
+function isInUseError(error: unknown): error is SmaltiError {
+  return error instanceof SmaltiError && (error.code === 'STORAGE_LOCKED' || error.code === 'ADDRESS_IN_USE');
 }
 
 function withAdvice(error: SmaltiError, settings: WaitSettings): SmaltiError {

@@ -94,12 +94,24 @@ describe('with a timeout', () => {
     expect(warn).toHaveBeenCalledOnce();
   });
 
-  it.each([PORT_TAKEN, new SmaltiError('STORAGE_FOREIGN', 'foreign')])(
-    'does not retry $code',
-    async (error) => {
-      await expect(startWith(5_000, [error]).outcome).rejects.toBe(error);
-    },
-  );
+  it('waits for a process that has bound the ports, and locks the directory a moment later', async () => {
+    const errors = [PORT_TAKEN, LOCKED, ...Array<Error>(20).fill(PORT_TAKEN)];
+    const { outcome, warn } = startWith(60_000, errors);
+    expect(await outcome).toBe('started');
+    expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringMatching(/: locked$/)]);
+  });
+
+  it('gives up on a port after three seconds if no process holds the directory', async () => {
+    const { outcome, warn, clock } = startWith(60_000, Array<Error>(20).fill(PORT_TAKEN));
+    await expect(outcome).rejects.toBe(PORT_TAKEN);
+    expect(Math.floor(clock.now() / 1_000)).toBe(3);
+    expect(warn).not.toHaveBeenCalled();
+  });
+
+  it('does not retry another error', async () => {
+    const error = new SmaltiError('STORAGE_FOREIGN', 'foreign');
+    await expect(startWith(5_000, [error]).outcome).rejects.toBe(error);
+  });
 
   it('does not wait for this process', async () => {
     onTestFinished(await lockDirectory(data, NODE_LOCK, 'a node'));
@@ -124,6 +136,10 @@ it.each([LOCKED, PORT_TAKEN])('by default, $code fails at once and names the fla
     message: expect.stringMatching(new RegExp(`^${error.message}\\. .*set --directory-timeout`)),
   });
   expect(clock.now()).toBe(0);
+});
+
+it('by default, a port that an unrelated process has taken fails at once', async () => {
+  await expect(startWith(undefined, [PORT_TAKEN]).outcome).rejects.toBe(PORT_TAKEN);
 });
 
 describe('a member', () => {
