@@ -1,4 +1,4 @@
-import { AsyncLocalStorage } from 'node:async_hooks';
+import { AsyncLocalStorage, createHook } from 'node:async_hooks';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -137,6 +137,20 @@ describe('the thread of a disk', () => {
     }
     expect(workers).toHaveLength(1);
     vi.advanceTimersByTime(MAX_IDLE_MS);
+    await once(workers[0] as threads.Worker, 'exit');
+  });
+
+  it('does not keep the process alive while it ends', async () => {
+    const handles: { hasRef(): boolean }[] = [];
+    const hook = createHook({
+      init(_id, type, _trigger, resource: (typeof handles)[number]) {
+        if (type === 'WORKER') handles.push(resource);
+      },
+    }).enable();
+    const file = await createFile().finally(() => hook.disable());
+    await call((done) => file.close(done));
+    vi.advanceTimersByTime(MAX_IDLE_MS);
+    expect(handles.map((handle) => handle.hasRef())).toEqual([false]);
     await once(workers[0] as threads.Worker, 'exit');
   });
 

@@ -97,6 +97,8 @@ export class DiskThread {
   /** Ends the thread, which must have no open files. */
   stop(): void {
     void this.#worker?.terminate();
+    // `terminate` refs the thread again, and Jest would report it as an open handle.
+    if (this.#pendingCalls.size === 0) this.#worker?.unref();
   }
 
   #start(): void {
