@@ -80,6 +80,33 @@ it.each(['advance', 'an earlier call'])(
   },
 );
 
+it('a write moves the clock beyond the end of an advance that is not awaited', async () => {
+  await using cluster = await testCluster();
+  cluster.crash(await cluster.leader());
+  const users = cluster.nodes[0]?.map('users');
+  const advanced = cluster.advance(200);
+  await users?.get('ada', { timeoutMs: 50 }).catch(() => {});
+  await users?.set('ada', 1);
+  await advanced;
+  expect(await users?.get('ada')).toBe(1);
+});
+
+it('a loop that retries in the background does not keep the clock moving after an advance', async () => {
+  await using cluster = await testCluster();
+  await cluster.leader();
+  const [isolated = '', ...others] = cluster.ids;
+  cluster.partition([isolated], others);
+  const users = cluster.node(isolated).map('users');
+  let attempts = 0;
+  void (async () => {
+    while (++attempts < 20) await users.set('ada', 1, { timeoutMs: 300 }).catch(() => {});
+  })();
+  await cluster.advance(1_000);
+  const { now } = cluster;
+  await new Promise(setImmediate);
+  expect([cluster.now, attempts]).toEqual([now, 4]);
+});
+
 it('a lock passes between nodes without the clock', async () => {
   await using cluster = await testCluster();
   const tokens = await Promise.all(

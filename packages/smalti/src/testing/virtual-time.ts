@@ -23,6 +23,12 @@ interface ContinuousTimer {
   event: Timer;
 }
 
+/** A pending promise that keeps the clock moving. */
+interface Driver {
+  /** The process that has to settle the promise. It is undefined for a wait of the test, such as `advance`. */
+  readonly process: SimProcess | undefined;
+}
+
 /** The pause of one process. */
 interface Pause {
   readonly ended: Promise<void>;
@@ -52,14 +58,15 @@ export class VirtualTime {
   readonly #timers = new Set<ContinuousTimer>();
   readonly #testOwner: TimerOwner = { alive: true, post: (...event) => this.simulation.schedule(...event) };
   #skippedMs = 0;
-  /** The pending promises that keep the clock moving, each with the process that has to settle it. */
-  readonly #drivers = new Set<{ readonly process: SimProcess | undefined }>();
+  readonly #drivers = new Set<Driver>();
+  /** The latest wait of the test, until it ends. */
+  #testWait: Driver | null = null;
   readonly #pauses = new WeakMap<SimProcess, Pause>();
   /** The processes that resume once no event is due. Until then, a message in flight could overtake those that the pause holds back. */
   readonly #processesToResume = new Set<SimProcess>();
   /**
-   * True while the running code was woken by the passage of time. It is false while the clock stands, and at the instant at which a
-   * promise of {@link drive} settles, because the test resumes then.
+   * True while the running code was woken by the passage of time. It is false while the clock stands, and at
+   * the instant at which a promise of {@link drive} resumes the test.
    */
   #isWokenByTime = false;
   #isRunning = false;
@@ -191,11 +198,18 @@ export class VirtualTime {
   async drive<T>(work: Promise<T>, abandoned?: Promise<unknown>, process?: SimProcess): Promise<T> {
     const driver = { process };
     this.#drivers.add(driver);
+    if (process === undefined) this.#testWait = driver;
+    const waitAtStart = this.#testWait;
     this.wake();
     await (abandoned === undefined ? work : Promise.race([work, abandoned])).catch(() => {});
     this.#drivers.delete(driver);
+    if (this.#testWait === driver) this.#testWait = null;
     await new Promise<void>((resolve) => {
-      this.#idleCallbacks.push(resolve);
+      this.#idleCallbacks.push(() => {
+        // If the test has begun a later wait, this promise resumes background work, such as a retry loop.
+        if (this.#testWait === null || this.#testWait === waitAtStart) this.#isWokenByTime = false;
+        resolve();
+      });
       this.wake();
     });
     return await (process === undefined ? work : this.whenResumed(process, () => work));
@@ -248,8 +262,7 @@ export class VirtualTime {
         else if (simulation.nextAt <= simulation.now) simulation.step();
         else if (this.#processesToResume.size > 0) this.#endPauses();
         else if (this.#idleCallbacks.length > 0) {
-          this.#isWokenByTime = false;
-          for (const resolve of this.#idleCallbacks.splice(0)) resolve();
+          for (const callback of this.#idleCallbacks.splice(0)) callback();
         } else if (this.#isDriven && (this.skipper?.step() || simulation.step())) this.#isWokenByTime = true;
         else return;
       }
