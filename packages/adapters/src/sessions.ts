@@ -98,10 +98,14 @@ export type Callback<T = never> = (error: Error | null, value?: T) => void;
  * microtasks, but not `process.nextTick`, before it moves its clock.
  */
 export function settleRead<T>(read: Promise<T>, callback: Callback<T>): void {
-  read.then(
-    (value) => queueMicrotask(() => callback(null, value)),
-    (error) => queueMicrotask(() => callback(error)),
-  );
+  // Only an exception goes through `queueMicrotask`, which the fake timers of Jest stop.
+  read
+    .then((value) => callback(null, value), callback)
+    .catch((error) =>
+      queueMicrotask(() => {
+        throw error;
+      }),
+    );
 }
 
 /** Passes the outcome of a write to a callback. Without a callback, a failure becomes a process warning. */

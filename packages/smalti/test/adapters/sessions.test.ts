@@ -313,6 +313,27 @@ it('stores a plain object again after it was destroyed', async () => {
   expect(await promisify(store.get).call(store, 'id')).toEqual(session);
 });
 
+it('calls back under fake timers that hold microtasks, as those of Jest do', async () => {
+  const store = new ExpressStore(sides[0][1], { name: randomUUID() });
+  vi.useFakeTimers({ toFake: ['queueMicrotask'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const session = { user: 'ada', cookie: { originalMaxAge: null } };
+  await promisify(store.set).call(store, 'id', session);
+  expect(await promisify(store.get).call(store, 'id')).toEqual(session);
+});
+
+it('lets an exception of a callback be uncaught', async () => {
+  const store = new ExpressStore(sides[0][1], { name: randomUUID() });
+  onTestFinished(() => void vi.unstubAllGlobals());
+  const microtask = await new Promise((resolve) =>
+    store.get('id', () => {
+      vi.stubGlobal('queueMicrotask', resolve);
+      throw new Error('failed');
+    }),
+  );
+  expect(microtask).toThrow('failed');
+});
+
 it.each([
   [Promise.resolve(), {}, 'the first argument is a promise; pass the result of await openSmalti()'],
   [undefined, {}, 'the first argument has no method map'],
