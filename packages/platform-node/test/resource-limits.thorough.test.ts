@@ -45,6 +45,11 @@ describe('at the limit of open files, the watchdog works', needs('linux'), () =>
     const program = `vmWatchdog(60_000, () => {}); ${TAKE_ALL} ${WATCH}`;
     expect(run('-n 128', program, '--permission', '--allow-fs-read=*')).toBe('false true');
   });
+
+  it('within another use, under the permission model', () => {
+    const program = `vmWatchdog(60_000, () => {}); vmWatchdog(60_000, () => { ${WATCH} });`;
+    expect(run('-n 128', program, '--permission', '--allow-fs-read=*')).toBe('false true');
+  });
 });
 
 it.each([100, 300, 600, 1_100, 2_000, 4_000])(

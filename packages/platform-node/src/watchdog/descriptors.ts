@@ -36,11 +36,12 @@ export function areDescriptorsScarce(): boolean {
 
 /** Frees the spare descriptors for the duration of `run`. The first call has none yet. */
 export function withSpareDescriptors<Result>(run: () => Result): Result {
-  closeAll(spares);
+  closeAll(spares.splice(0));
   try {
     return run();
   } finally {
-    spares = NEEDS_DESCRIPTORS ? openDescriptors() : [];
+    // A nested call has opened them already.
+    if (NEEDS_DESCRIPTORS && spares.length === 0) spares = openDescriptors();
   }
 }
 
