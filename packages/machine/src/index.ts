@@ -1,7 +1,3 @@
-export { callsOf, defineMachine, isMachineDefinition, mapOf } from './define-machine.ts';
-export type { Immutable, KeyRange, MachineMap, ReadonlyMachineMap, ScanRange } from './machine-map.ts';
-export { PagedStore } from './paged-store.ts';
-export { defineService } from './service/define-service.ts';
 export type {
   ActionContext,
   QueryContext,
@@ -10,7 +6,7 @@ export type {
   ServiceActionContext,
   ServiceContext,
   ServiceDefinition,
-} from './service/types.ts';
+} from './declaration/service-types.ts';
 export type {
   CallFunction,
   CallsOf,
@@ -29,5 +25,9 @@ export type {
   ResultOf,
   StateDeclaration,
   WritableState,
-} from './types.ts';
-export { inputCodec, valueCodec } from './value-codec.ts';
+} from './declaration/types.ts';
+export { callsOf, defineMachine, isMachineDefinition, mapOf } from './defined-machine/define-machine.ts';
+export type { Immutable, KeyRange, MachineMap, ReadonlyMachineMap, ScanRange } from './maps/machine-map.ts';
+export { defineService } from './service/define-service.ts';
+export { PagedStore } from './store/paged-store.ts';
+export { inputCodec, valueCodec } from './values/value-codec.ts';

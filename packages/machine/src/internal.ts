@@ -2,10 +2,7 @@
  * The entry point `@smalti/machine/internal` serves code that calls a service without having its definition. It loads no store, so that a
  * browser's bundle stays small. It may change in any release.
  */
-export { decodeText, encodeText } from './binary-string.ts';
-export { fromTagged, parseExactJson, toTagged } from './json.ts';
-export { CallFlag, callNameBytes, encodeCall, Form } from './service/raw-call.ts';
-export { isRepetitionKey } from './service/repetitions.ts';
+
 export type {
   CallerOptions,
   LiveQueriesOf,
@@ -14,5 +11,9 @@ export type {
   ServiceDefinition,
   TaskControls,
   TaskListOptions,
-} from './service/types.ts';
-export { inputCodec, valueCodec } from './value-codec.ts';
+} from './declaration/service-types.ts';
+export { CallFlag, callNameBytes, encodeCall, Form } from './formats/raw-call.ts';
+export { isRepetitionKey } from './tasks/repetitions.ts';
+export { decodeText, encodeText } from './values/binary-string.ts';
+export { fromTagged, parseExactJson, toTagged } from './values/json.ts';
+export { inputCodec, valueCodec } from './values/value-codec.ts';

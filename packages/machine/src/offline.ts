@@ -3,18 +3,18 @@
  * may change in any release.
  */
 import { type AnyStateMachine, RejectCommand, type StateMachine, withoutCopies } from '@smalti/core';
-import { decodeText, encodeText } from './binary-string.ts';
-import { ENCODING_ID, HIDDEN_PREFIX, MEMBER_NAME_PATTERN } from './handler-table.ts';
-import { fromTagged, toTagged } from './json.ts';
-import { decodeCommand, encodeCommand, type ServiceCommand } from './service/codecs.ts';
-import { Form } from './service/raw-call.ts';
-import { NOT_RUN } from './service/round.ts';
+import { ENCODING_ID, HIDDEN_PREFIX, MEMBER_NAME_PATTERN } from './declaration/handler-table.ts';
+import { Form } from './formats/raw-call.ts';
+import { decodeCommand, encodeCommand, type ServiceCommand } from './formats/service-codecs.ts';
+import { NOT_RUN } from './service/command-runner.ts';
 import { SWITCH_KEY } from './service/service-machine.ts';
-import { DUE_MAP } from './service/tasks.ts';
-import type { Writes } from './service/write-set.ts';
-import { decodeStored, encodeStored, valueCodec } from './value-codec.ts';
+import type { Writes } from './store/writes.ts';
+import { DUE_MAP } from './tasks/tasks.ts';
+import { decodeText, encodeText } from './values/binary-string.ts';
+import { fromTagged, toTagged } from './values/json.ts';
+import { decodeStored, encodeStored, valueCodec } from './values/value-codec.ts';
 
-export { checkHiddenRow, holdCommand, summarizeTasks, type TaskSummary } from './service/stored-tasks.ts';
+export { checkHiddenRow, holdCommand, summarizeTasks, type TaskSummary } from './tasks/stored-tasks.ts';
 export { HIDDEN_PREFIX, SWITCH_KEY };
 
 /** A store holds a row as two binary strings. */

@@ -10,7 +10,7 @@ import {
   type ServiceContext,
 } from '../src/index.ts';
 import { encodeCall, inputCodec } from '../src/internal.ts';
-import { Store } from '../src/store.ts';
+import { Store } from '../src/store/store.ts';
 import { ServiceReplica, terminatingWatchdog } from './service-replica.ts';
 
 type Script = (map: MachineMap<unknown>, context: ServiceContext) => unknown;

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { fromTagged, parseExactJson, toTagged } from '../src/json.ts';
-import { encodeStored } from '../src/value-codec.ts';
+import { fromTagged, parseExactJson, toTagged } from '../src/values/json.ts';
+import { encodeStored } from '../src/values/value-codec.ts';
 
 const read = (text: string): unknown => fromTagged(parseExactJson(text));
 

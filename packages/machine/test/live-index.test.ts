@@ -2,10 +2,10 @@ import { seeds } from '@smalti/config/thorough';
 import type { ReadSetShare } from '@smalti/core/internal';
 import { SimRandom } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
-import type { ServiceCall } from '../src/service/codecs.ts';
-import { KEEP_READS, LiveReads, type TrackedCall } from '../src/service/live-reads.ts';
-import { IndexedRange, RangeIndex } from '../src/service/range-index.ts';
-import { ReadSet } from '../src/service/read-set.ts';
+import type { ServiceCall } from '../src/formats/service-codecs.ts';
+import { KEEP_READS, LiveReads, type TrackedCall } from '../src/queries/live-reads.ts';
+import { IndexedRange, RangeIndex } from '../src/queries/range-index.ts';
+import { ReadSet } from '../src/queries/read-set.ts';
 
 /** A store key, or a range of store keys. */
 type Read = string | [from: string, to: string];

@@ -5,7 +5,7 @@ import { OrderedTree } from '@smalti/keyspace/tree';
 import fc from 'fast-check';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { defineMachine, mapOf, PagedStore } from '../src/index.ts';
-import { PagedState } from '../src/paged-state.ts';
+import { PagedState } from '../src/store/paged-state.ts';
 import { Disk } from './disk.ts';
 
 type Model = ReadonlyMap<string, string>;

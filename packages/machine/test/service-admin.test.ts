@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import { NO_INPUT } from '../src/formats/service-codecs.ts';
 import { defineService, mapOf } from '../src/index.ts';
-import { NO_INPUT } from '../src/service/codecs.ts';
 import { ServiceReplica } from './service-replica.ts';
 
 const service = defineService({

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import { decodeCommand, type LoggedWrites, NO_INPUT } from '../src/formats/service-codecs.ts';
 import { defineService, type Repetition, type ScheduledTask } from '../src/index.ts';
-import { decodeCommand, type LoggedWrites, NO_INPUT } from '../src/service/codecs.ts';
-import { checkHiddenRow, holdCommand, summarizeTasks } from '../src/service/stored-tasks.ts';
-import { encodeTaskCall, scheduledTasks, type TaskCall } from '../src/service/task-calls.ts';
-import { decodeStored, encodeStored } from '../src/value-codec.ts';
+import { checkHiddenRow, holdCommand, summarizeTasks } from '../src/tasks/stored-tasks.ts';
+import { encodeTaskCall, scheduledTasks, type TaskCall } from '../src/tasks/task-calls.ts';
+import { decodeStored, encodeStored } from '../src/values/value-codec.ts';
 import { ServiceReplica } from './service-replica.ts';
 
 const [HOUR, DAY, START] = [3_600_000, 86_400_000, Date.UTC(2030, 0, 1)];

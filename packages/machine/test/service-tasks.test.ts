@@ -2,10 +2,10 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { RejectCommand } from '@smalti/core';
 import type { ServiceHost } from '@smalti/core/internal';
 import { describe, expect, it } from 'vitest';
+import { CallFlag } from '../src/formats/raw-call.ts';
+import { decodeCommand, type LoggedWrites, NO_INPUT, serviceCall } from '../src/formats/service-codecs.ts';
 import { defineService, type MachineCommand, mapOf, type ServiceContext } from '../src/index.ts';
-import { decodeCommand, type LoggedWrites, NO_INPUT, serviceCall } from '../src/service/codecs.ts';
-import { CallFlag } from '../src/service/raw-call.ts';
-import { encodeTaskCall, type TaskCall } from '../src/service/task-calls.ts';
+import { encodeTaskCall, type TaskCall } from '../src/tasks/task-calls.ts';
 import { ServiceReplica, terminatingWatchdog } from './service-replica.ts';
 
 const base = { name: 'example.com/tasks', state: { notes: mapOf<string>() } };

@@ -3,7 +3,7 @@ import { DecodeError, toHex } from '@smalti/core';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { defineMachine, inputCodec, valueCodec } from '../src/index.ts';
-import { decodeStored, encodeStored, validateInput } from '../src/value-codec.ts';
+import { decodeStored, encodeStored, validateInput } from '../src/values/value-codec.ts';
 
 const { encode, decode } = valueCodec;
 const bytes = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex, 'hex'));

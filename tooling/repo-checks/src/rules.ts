@@ -139,7 +139,7 @@ export const zones: readonly Zone[] = [
   { folder: 'apps/*/src', portsOnly: false, mayImport: ['@smalti/*', anyLibrary, node] },
 ];
 
-const layeredAtEveryDepth = ['collections', 'node', 'server', 'cli', 'backup'].map(
+const layeredAtEveryDepth = ['collections', 'machine', 'node', 'server', 'cli', 'backup'].map(
   (name) => `packages/${name}`,
 );
 

@@ -1,14 +1,14 @@
 // Until a group has switched to logged writes, any member may still run `defineMachine`. So calls travel and are logged in its form.
 import { RejectCommand } from '@smalti/core';
-import { checkKnown } from '../call-codecs.ts';
-import type { HandlerTable } from '../handler-table.ts';
-import type { CommandContext, MachineCommand } from '../types.ts';
-import { inputCodec, validateInput } from '../value-codec.ts';
-import { checkedInput, findOperation, pendingSchema } from './calls.ts';
-import { decodeCommand, encodeCommand, NO_INPUT, type ServiceCall } from './codecs.ts';
-import { toError } from './failures.ts';
-import type { LimitedRuns } from './limited-runs.ts';
-import type { ServiceContext } from './types.ts';
+import { checkedInput, findOperation, pendingSchema } from '../calls/dispatch.ts';
+import { toError } from '../calls/failures.ts';
+import type { HandlerTable } from '../declaration/handler-table.ts';
+import type { ServiceContext } from '../declaration/service-types.ts';
+import type { CommandContext, MachineCommand } from '../declaration/types.ts';
+import { checkKnown } from '../formats/machine-codecs.ts';
+import { decodeCommand, encodeCommand, NO_INPUT, type ServiceCall } from '../formats/service-codecs.ts';
+import type { LimitedRuns } from '../time-limits/limited-runs.ts';
+import { inputCodec, validateInput } from '../values/value-codec.ts';
 
 /** No machine reaches this version, so all replicas reject this command alike, whatever their code. */
 const REFUSED_COMMAND: MachineCommand = { name: '@refused', since: 2 ** 31 - 1, input: NO_INPUT };

@@ -1,13 +1,13 @@
 import { SmaltiError } from '@smalti/core';
-import { requireOperation } from '../call-codecs.ts';
-import { type CallKind, outcomeOf, tryEncode } from '../call-input.ts';
-import { createHandlerTable } from '../handler-table.ts';
-import type { StateDeclaration } from '../types.ts';
-import { createServiceCodecs, type ServiceCall, serviceCall } from './codecs.ts';
-import { withRepetitions } from './repetitions.ts';
+import { type CallKind, outcomeOf, tryEncode } from '../declaration/call-input.ts';
+import { createHandlerTable } from '../declaration/handler-table.ts';
+import type { CallerOptions, ServiceDeclaration, ServiceDefinition } from '../declaration/service-types.ts';
+import type { StateDeclaration } from '../declaration/types.ts';
+import { requireOperation } from '../formats/machine-codecs.ts';
+import { createServiceCodecs, type ServiceCall, serviceCall } from '../formats/service-codecs.ts';
+import { withRepetitions } from '../tasks/repetitions.ts';
+import { scheduledTasks } from '../tasks/task-calls.ts';
 import { ServiceMachine } from './service-machine.ts';
-import { scheduledTasks } from './task-calls.ts';
-import type { CallerOptions, ServiceDeclaration, ServiceDefinition } from './types.ts';
 
 /**
  * Defines a replicated service from handlers over sorted maps. Pass the result to `openSmalti` as the option `machine`.

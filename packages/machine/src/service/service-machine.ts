@@ -15,16 +15,7 @@ import {
   type TaskRunnerHost,
   type TrackedQuery,
 } from '@smalti/core/internal';
-import { decodeText, encodeText } from '../binary-string.ts';
-import { type CallKind, outcomeOf } from '../call-input.ts';
-import { countKeysByMap } from '../diagnostics.ts';
-import { HandlerMachine } from '../handler-machine.ts';
-import { HIDDEN_PREFIX } from '../handler-table.ts';
-import { createState, HandlerScope, MapReader } from '../machine-map.ts';
-import type { CommandContext, MachineCommand, MachineDefinition, MachineQuery } from '../types.ts';
-import { decodeStored, encodeStored, valueCodec } from '../value-codec.ts';
-import { loggableCommand, replicatedContext, toMachineCommand } from './before-switch.ts';
-import { CallCounts } from './call-counts.ts';
+import { CallCounts } from '../calls/call-counts.ts';
 import {
   checkedInput,
   encodeResult,
@@ -33,7 +24,20 @@ import {
   pendingSchema,
   requireCall,
   stampOrigin,
-} from './calls.ts';
+} from '../calls/dispatch.ts';
+import { toError, toFailure } from '../calls/failures.ts';
+import { type CallKind, outcomeOf } from '../declaration/call-input.ts';
+import { HIDDEN_PREFIX } from '../declaration/handler-table.ts';
+import type { QueryContext } from '../declaration/service-types.ts';
+import type {
+  CommandContext,
+  MachineCommand,
+  MachineDefinition,
+  MachineQuery,
+} from '../declaration/types.ts';
+import { countKeysByMap } from '../defined-machine/diagnostics.ts';
+import { HandlerMachine } from '../defined-machine/handler-machine.ts';
+import { Form } from '../formats/raw-call.ts';
 import {
   asCall,
   decodeCommand,
@@ -42,19 +46,20 @@ import {
   type ServiceCall,
   type ServiceCommand,
   serviceCall,
-} from './codecs.ts';
-import { toError, toFailure } from './failures.ts';
-import { LimitedRuns } from './limited-runs.ts';
-import { LiveReads, MarkingScope } from './live-reads.ts';
-import { isDeferred, QueryQueue } from './query-queue.ts';
-import { Form } from './raw-call.ts';
-import { Repetitions, type ServiceTable } from './repetitions.ts';
-import { createCommandTurns, NOT_RUN, Round } from './round.ts';
-import { decodeTaskCall, scheduledTasks } from './task-calls.ts';
-import { TaskRunner } from './task-runner.ts';
-import { changesTasks, type TaskRef, Tasks } from './tasks.ts';
-import type { QueryContext } from './types.ts';
-import { applyWrites } from './write-set.ts';
+} from '../formats/service-codecs.ts';
+import { createState, HandlerScope, MapReader } from '../maps/machine-map.ts';
+import { LiveReads, MarkingScope } from '../queries/live-reads.ts';
+import { isDeferred, QueryQueue } from '../queries/query-queue.ts';
+import { applyWrites } from '../store/writes.ts';
+import { Repetitions, type ServiceTable } from '../tasks/repetitions.ts';
+import { decodeTaskCall, scheduledTasks } from '../tasks/task-calls.ts';
+import { TaskRunner } from '../tasks/task-runner.ts';
+import { changesTasks, type TaskRef, Tasks } from '../tasks/tasks.ts';
+import { LimitedRuns } from '../time-limits/limited-runs.ts';
+import { decodeText, encodeText } from '../values/binary-string.ts';
+import { decodeStored, encodeStored, valueCodec } from '../values/value-codec.ts';
+import { loggableCommand, replicatedContext, toMachineCommand } from './before-switch.ts';
+import { CommandRunner, createCommandTurns, NOT_RUN } from './command-runner.ts';
 
 /** The first logged writes store this key, so that no later declaration can make the replicas run handlers again. */
 export const SWITCH_KEY = `${HIDDEN_PREFIX}service\0`;
@@ -184,7 +189,7 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
       freeBytes: this.#freeBytes,
       runningActions: () => this.runningActions(),
     };
-    return new Round(deps, calls, maxBytes).prepare();
+    return new CommandRunner(deps, calls, maxBytes).prepare();
   }
 
   ask(query: unknown, done: Parameters<ServiceHooks['ask']>[1], asker?: Asker): void {

@@ -7,7 +7,7 @@ export const BUGS: readonly Bug[] = [
   ...bugsFor(runBankSeed, /and the model|timed out after/, {
     'cached-values': {
       what: 'Reads share one decoded object, so a handler that changes it changes later reads',
-      file: 'packages/machine/src/value-codec.ts',
+      file: 'packages/machine/src/values/value-codec.ts',
       find: '  return valueCodec.decode(binaryToBytes(stored, target));\n}',
       replace: `  if (!cache.has(stored)) cache.set(stored, valueCodec.decode(binaryToBytes(stored, target)));
   return cache.get(stored);

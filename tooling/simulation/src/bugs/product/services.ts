@@ -70,7 +70,7 @@ export const SERVICE_BUGS: readonly Bug[] = [
   ...bugsFor(withService(['overrun'], {}), /^failed-calls-store-nothing/, {
     'caught-overrun-counts': {
       what: 'A handler that catches the exception of its time limit succeeds',
-      file: 'packages/machine/src/service/limited-runs.ts',
+      file: 'packages/machine/src/time-limits/limited-runs.ts',
       find: 'if (slice.hasOverrun) return;\n        outcomes.push(outcome);',
       replace: 'outcomes.push(outcome);',
     },
@@ -115,12 +115,12 @@ export const SERVICE_BUGS: readonly Bug[] = [
       marks: { 'call-form': 'Form.call' },
       also: [
         {
-          file: 'packages/machine/src/service/calls.ts',
+          file: 'packages/machine/src/calls/dispatch.ts',
           find: '  const { name } = call;',
           replace: "  if ('keys' in call) return call;\n  const { name } = call;",
         },
         {
-          file: 'packages/machine/src/service/round.ts',
+          file: 'packages/machine/src/service/command-runner.ts',
           find: '    if (call === NO_CALL)',
           replace: "    if ('keys' in call) return this.#calls[index].command;\n    if (call === NO_CALL)",
         },

@@ -1,0 +1,43 @@
+import type { MachineQuery } from '../declaration/types.ts';
+import { writeBytes } from '../values/value-codec.ts';
+
+/** The forms of a service follow two zero bytes, which `defineMachine` reads as an empty name and refuses. */
+export const Form = { call: 1, writes: 2, rejection: 3 } as const;
+/** The node that receives a call sets these flags. Release 0.6.0 ignores those above `resent`. */
+export const CallFlag = {
+  /** The caller's schema has already transformed the input. */
+  schemaOutput: 1,
+  outside: 2,
+  limited: 4,
+  /**
+   * An HTTP body stands for no input if the handler has no schema. Release 0.6.0 sets this flag for every body, and its leader then
+   * replaces any input with `undefined`.
+   */
+  httpEmpty: 8,
+  resent: 16,
+  /** An HTTP body is an input, which only a handler with a schema may receive. */
+  httpInput: 32,
+  /** The node has accepted a `schemaOutput` by the rules of `defineMachine`, before the switch. */
+  checked: 64,
+} as const;
+
+/** Encodes a call of a command or a query. A client sets neither flags nor a caller. Only a `resent` call has `sentAtIndex`. */
+export function encodeCall(
+  { name, input }: MachineQuery,
+  flags = 0,
+  caller = '',
+  sentAtIndex = 0,
+): Uint8Array {
+  return writeBytes((writer) => {
+    writer.u8(0).u8(0).u8(Form.call).text(name).u8(flags);
+    if (flags & CallFlag.resent) writer.varint(sentAtIndex);
+    writer.text(caller).raw(input);
+  });
+}
+
+/** Returns the first 127 bytes of the name in a result of {@link encodeCall}, or null for bytes of another form. */
+export function callNameBytes(call: Uint8Array): Uint8Array | null {
+  const [first, second, form, length = 0] = call;
+  if (first !== 0 || second !== 0 || form !== Form.call) return null;
+  return length < 128 ? call.subarray(4, 4 + length) : call.subarray(5, 5 + 127);
+}

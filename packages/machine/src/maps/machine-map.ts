@@ -1,0 +1,388 @@
+import { isOptionsObject } from '@smalti/core/internal';
+import { PagedState } from '../store/paged-state.ts';
+import type { Store } from '../store/store.ts';
+import { binaryToBytes, decodeText, encodeText, fromCharCodes } from '../values/binary-string.ts';
+import { decodeStored, encodeStored, setOwn } from '../values/value-codec.ts';
+import { type CheckedMethod, describeExtraArgument, EXTRA_ARGUMENT_ADVICE } from './extra-arguments.ts';
+
+/** A value that was read from a map. It is a copy, so changing it would have no effect on the state. */
+export type Immutable<V> = V extends string | number | bigint | boolean | Date | Uint8Array
+  ? V
+  : V extends object
+    ? { readonly [K in keyof V]: Immutable<V[K]> }
+    : V;
+
+/**
+ * Selects the entries of a map to iterate over. Keys are ordered by their UTF-8 bytes.
+ *
+ * `keys`, `values` and `entries` ignore any other option, and the node warns of that once. For `to` and `limit`, use
+ * {@link ReadonlyMachineMap.scan}.
+ */
+export interface KeyRange {
+  /** Selects only the keys that start with this text. */
+  readonly prefix?: string;
+  /** Starts at this key, which need not exist. */
+  readonly from?: string;
+  /** Iterates in descending order. */
+  readonly reverse?: boolean;
+}
+
+/** Selects the entries of a {@link ReadonlyMachineMap.scan}. */
+export interface ScanRange {
+  /** Selects only the keys that start with this text. */
+  readonly prefix?: string | undefined;
+  /** Starts at this key, which need not exist. */
+  readonly from?: string | undefined;
+  /** Stops before this key, which need not exist. With `reverse`, it is the lower bound. */
+  readonly to?: string | undefined;
+  /** Iterates in descending order, so `from` is the upper bound. */
+  readonly reverse?: boolean | undefined;
+  /** Stops after this many entries: an integer of at least 0. */
+  readonly limit?: number | undefined;
+}
+
+/**
+ * A sorted map in the state of a machine, as a query sees it. The map and its iterators are valid only until the handler returns.
+ *
+ * Keys are sorted by their UTF-8 bytes. Values, inputs and results are *plain data*: plain objects, arrays, strings, numbers, bigints,
+ * booleans, `null`, `undefined`, `Date` and `Uint8Array`. Values can be nested up to 64 levels deep, and inputs up to 32.
+ */
+export interface ReadonlyMachineMap<V> extends Iterable<[key: string, value: Immutable<V>]> {
+  /** The number of keys in the map. */
+  readonly size: number;
+  /** Returns true if the key exists. */
+  has(key: string): boolean;
+  /** Returns a new copy of the value, or undefined if the key does not exist. The properties of each object in the copy are sorted by name. */
+  get(key: string): Immutable<V> | undefined;
+  /** Iterates lazily over the keys, in the order of their UTF-8 bytes. */
+  keys(range?: KeyRange): IterableIterator<string>;
+  /** Iterates lazily over copies of the values, in the order of their keys. */
+  values(range?: KeyRange): IterableIterator<Immutable<V>>;
+  /** Iterates lazily over the `[key, value]` pairs, in the order of the keys. */
+  entries(range?: KeyRange): IterableIterator<[key: string, value: Immutable<V>]>;
+  /**
+   * Iterates like {@link entries}, and also takes `to` and `limit`.
+   * @throws TypeError for an unknown or invalid option. In a command of `defineMachine`, that stops the replicas like any other exception.
+   */
+  scan(range?: ScanRange): IterableIterator<[key: string, value: Immutable<V>]>;
+}
+
+/**
+ * A sorted map in the state of a machine, as a command sees it. A command may write to it while iterating.
+ *
+ * Its writes take no options, such as `ttlMs` or `prefix`. In a command of a service, an option throws a `TypeError`. Where every replica
+ * runs the command, as with `defineMachine`, the option is ignored, and the node warns of that once.
+ */
+export interface MachineMap<V> extends ReadonlyMachineMap<V> {
+  /**
+   * Stores a copy of the value.
+   * @throws TypeError if the key is not a string, or the value is not plain data.
+   */
+  set(key: string, value: Immutable<V>): void;
+  /** Stores and returns the result of `change`, which receives the current value, or undefined if there is none. */
+  update(key: string, change: (value: Immutable<V> | undefined) => Immutable<V>): Immutable<V>;
+  /** Deletes the key, and returns true if it existed. */
+  delete(key: string): boolean;
+  /** Deletes all keys. That takes linear time, not counting the keys that a node with `paging` has only on disk. */
+  clear(): void;
+}
+
+/** Receives the keys of the store on which the result of a live query depends, whether or not they exist. */
+export interface ReadRecorder {
+  addKey(key: string): void;
+  /** `to` is exclusive. */
+  addRange(from: string, to: string): void;
+}
+
+/** Gives one handler call access to the store. It records writes, so that they can be rolled back. */
+export class HandlerScope {
+  reads: ReadRecorder | null = null;
+  /** Logs a warning, once for each subject and replica. */
+  readonly warn: (subject: string, text: string) => void;
+  readonly #beforeRead: (() => void) | undefined;
+  #store: Store | PagedState | null;
+  readonly #undoLog: [key: string, previous: string | undefined][] = [];
+  /** Undoes the writes to a paged state, whose previous values may be on disk and need not fit in memory. */
+  #restoreSavepoint: (() => void) | null = null;
+
+  constructor(store: Store | PagedState, warn: HandlerScope['warn'], beforeRead?: () => void) {
+    this.#store = store;
+    this.warn = warn;
+    this.#beforeRead = beforeRead;
+  }
+
+  /** @throws TypeError after the handler has returned, because a later write would change only one replica. */
+  get store(): Store | PagedState {
+    if (this.#store === null) throw new TypeError('the state was used after its handler had returned');
+    this.#beforeRead?.();
+    return this.#store;
+  }
+
+  /** Encodes a value for a map. The error's text is fixed, because a logged command of `defineMachine` may have caught and stored it. */
+  encode(value: unknown, _map: string, _key: string): string {
+    return encodeStored(value);
+  }
+
+  /** True if replicas never run the handler, so that a new exception cannot make them diverge from those of an older release. */
+  protected get mayRefuse(): boolean {
+    return false;
+  }
+
+  /**
+   * Reports an argument that a method does not take. `call` names the method in the message.
+   * @throws TypeError if the argument changes the meaning of a write, and {@link mayRefuse} is true.
+   */
+  checkExtraArgument(call: string, method: CheckedMethod, extra: unknown, key?: unknown): void {
+    const found = describeExtraArgument(method, extra, key);
+    if (found === null) return;
+    const advice = EXTRA_ARGUMENT_ADVICE[method];
+    if (found.changesWrite && this.mayRefuse)
+      throw new TypeError(`${call} does not take ${found.text}: ${advice}`);
+    const caution = this.mayRefuse ? '' : '. Change a command only in a new version';
+    this.warn(`${call} extra`, `${call} ignores ${found.text}: ${advice}${caution}`);
+  }
+
+  /** Returns true if the key existed. */
+  write(key: string, value: string | undefined): boolean {
+    return this.#put(key, value);
+  }
+
+  #put(key: string, value: string | undefined): boolean {
+    const { store } = this;
+    if (store instanceof PagedState) return this.#ensureSavepoint(store).put(key, value);
+    const previous = store.put(key, value);
+    /* mark: records-undo */ this.#undoLog.push([key, previous]);
+    return previous !== undefined;
+  }
+
+  /** Deletes the keys `from`, inclusive, to `to`, exclusive. */
+  clear(from: string, to: string): void {
+    const { store } = this;
+    if (store instanceof PagedState) {
+      this.#ensureSavepoint(store).clear(from, to);
+      return;
+    }
+    for (const [key] of store.entries(from, false)) {
+      if (key >= to) return;
+      this.#put(key, undefined);
+    }
+  }
+
+  rollBack(): void {
+    this.#restoreSavepoint?.();
+    for (const [key, previous] of this.#undoLog.splice(0).reverse()) this.#store?.put(key, previous);
+  }
+
+  #ensureSavepoint(state: PagedState): PagedState {
+    this.#restoreSavepoint ??= state.savepoint();
+    return state;
+  }
+
+  close(): void {
+    this.#store = null;
+  }
+}
+
+/** No WTF-8 text contains this byte, so it sorts after every key with a given prefix. */
+export const PREFIX_END = '\xff';
+
+const KEY_RANGE_OPTIONS = ['prefix', 'from', 'reverse'];
+const SCAN_OPTION_TYPES = new Map([
+  ['prefix', 'string'],
+  ['from', 'string'],
+  ['to', 'string'],
+  ['reverse', 'boolean'],
+  ['limit', 'number'],
+]);
+
+/** Reads one map. Its keys in the store are the map's name, a zero byte, and the key in WTF-8. */
+export class MapReader implements ReadonlyMachineMap<unknown> {
+  protected readonly scope: HandlerScope;
+  readonly #name: string;
+  readonly #prefix: string;
+
+  constructor(scope: HandlerScope, name: string) {
+    this.scope = scope;
+    this.#name = name;
+    this.#prefix = `${encodeText(name)}\0`;
+  }
+
+  get size(): number {
+    this.scope.reads?.addRange(this.#prefix, this.#prefix + PREFIX_END);
+    return this.scope.store.count(this.#prefix, this.#prefix + PREFIX_END);
+  }
+
+  has(key: string): boolean {
+    return this.#read(key) !== undefined;
+  }
+
+  get(key: string, extra?: unknown): unknown {
+    this.checkExtra('get', extra, key);
+    const stored = this.#read(key);
+    return stored === undefined ? undefined : decodeStored(stored);
+  }
+
+  *keys(range?: KeyRange, extra?: unknown): IterableIterator<string> {
+    for (const [key] of this.#entriesInRange('keys', range, extra)) yield this.#decodeKey(key);
+  }
+
+  *values(range?: KeyRange, extra?: unknown): IterableIterator<unknown> {
+    for (const [, value] of this.#entriesInRange('values', range, extra)) yield decodeStored(value);
+  }
+
+  *entries(range?: KeyRange, extra?: unknown): IterableIterator<[key: string, value: unknown]> {
+    for (const [key, value] of this.#entriesInRange('entries', range, extra))
+      yield [this.#decodeKey(key), decodeStored(value)];
+  }
+
+  scan(range: ScanRange = {}, extra?: unknown): IterableIterator<[key: string, value: unknown]> {
+    this.checkExtra('scan', extra);
+    const mistake = validateScan(range);
+    if (mistake !== null) throw new TypeError(`invalid range for ${this.#name}.scan: ${mistake}`);
+    return this.#scan(range);
+  }
+
+  [Symbol.iterator](): IterableIterator<[key: string, value: unknown]> {
+    return this.entries();
+  }
+
+  protected checkExtra(method: CheckedMethod, extra: unknown, key?: unknown, name: string = method): void {
+    if (extra !== undefined) this.scope.checkExtraArgument(`${this.#name}.${name}`, method, extra, key);
+  }
+
+  protected storeKey(key: string): string {
+    if (typeof key !== 'string')
+      throw new TypeError(`a key of the map ${this.#name} must be a string, but its type is ${typeof key}`);
+    return this.#prefix + /* mark: encoded-key */ encodeText(key);
+  }
+
+  #read(key: string): string | undefined {
+    const { store, reads } = this.scope;
+    const storeKey = this.storeKey(key);
+    /* mark: records-key */ reads?.addKey(storeKey);
+    return store.get(storeKey);
+  }
+
+  *#scan({
+    prefix,
+    from,
+    to,
+    reverse,
+    limit = Number.POSITIVE_INFINITY,
+  }: ScanRange): IterableIterator<[string, unknown]> {
+    if (limit === 0) return;
+    const end = to === undefined ? null : this.storeKey(to);
+    let count = 0;
+    for (const [key, value] of this.#storedEntries({ prefix, from, reverse }, end)) {
+      yield [this.#decodeKey(key), decodeStored(value)];
+      if (++count === limit) return;
+    }
+  }
+
+  /** A mistake in the range causes only a warning, because logged commands must keep their results. */
+  #entriesInRange(method: string, range: KeyRange = {}, extra?: unknown): Iterable<[string, string]> {
+    this.checkExtra('scan', extra, undefined, method);
+    const entries = this.#storedEntries(range);
+    const ignored = describeIgnoredOptions(range);
+    if (ignored !== null) {
+      const call = `${this.#name}.${method}`;
+      const text = `${call} ignores ${ignored}, and may select more keys than intended: it takes { prefix, from, reverse }. Use scan for to and limit, and change a command only in a new version`;
+      this.scope.warn(call, text);
+    }
+    return entries;
+  }
+
+  *#storedEntries(
+    { prefix = '', from, reverse = false }: ScanRange,
+    end: string | null = null,
+  ): Iterable<[string, string]> {
+    const low = this.storeKey(prefix);
+    const high = low + PREFIX_END;
+    const edge = reverse ? high : low;
+    const wanted = from === undefined ? edge : this.storeKey(from);
+    const isBeforeEdge = reverse ? wanted > edge : wanted < edge;
+    const start = isBeforeEdge ? edge : wanted;
+    const { store, reads } = this.scope;
+    for (const entry of store.entries(start, reverse)) {
+      const key = entry[0];
+      if (!key.startsWith(low) || (end !== null && (reverse ? key <= end : key >= end))) break;
+      // Each step is recorded, because a handler may drop the iterator without closing it.
+      reads?.addRange(reverse ? key : start, `${reverse ? start : key}\0`);
+      yield entry;
+      // This throws if the iterator is resumed after its handler has returned, or if a query has run out of time.
+      void this.scope.store;
+    }
+    if (reverse) reads?.addRange(end !== null && end >= low ? `${end}\0` : low, `${start}\0`);
+    else reads?.addRange(start, end !== null && end < high ? end : high);
+  }
+
+  #decodeKey(storeKey: string): string {
+    return decodeText(storeKey.slice(this.#prefix.length));
+  }
+}
+
+/** Reads and writes one map. */
+export class MapWriter extends MapReader implements MachineMap<unknown> {
+  readonly #name: string;
+
+  constructor(scope: HandlerScope, name: string) {
+    super(scope, name);
+    this.#name = name;
+  }
+
+  set(key: string, value: unknown, extra?: unknown): void {
+    this.checkExtra('set', extra);
+    this.scope.write(this.#copyStoreKey(key), this.scope.encode(value, this.#name, key));
+  }
+
+  update(key: string, change: (value: unknown) => unknown, extra?: unknown): unknown {
+    this.checkExtra('update', extra);
+    const value = change(this.get(key));
+    this.set(key, value);
+    return value;
+  }
+
+  delete(key: string, extra?: unknown): boolean {
+    this.checkExtra('delete', extra, key);
+    return this.scope.write(this.#copyStoreKey(key), undefined);
+  }
+
+  clear(extra?: unknown): void {
+    this.checkExtra('clear', extra);
+    const prefix = this.storeKey('');
+    this.scope.clear(prefix, prefix + PREFIX_END);
+  }
+
+  /** The key is copied, because a concatenated or sliced string would keep its sources in memory. */
+  #copyStoreKey(key: string): string {
+    return fromCharCodes(binaryToBytes(this.storeKey(key)));
+  }
+}
+
+/** Returns the first argument of a handler. */
+export function createState(maps: readonly string[], View: typeof MapReader, scope: HandlerScope): object {
+  const state = {};
+  for (const name of maps) setOwn(state, name, new View(scope, name));
+  return state;
+}
+
+function describeIgnoredOptions(range: unknown): string | null {
+  if (!isOptionsObject(range)) return 'an argument that is not an object';
+  const unknown = Object.keys(range).find((key) => !KEY_RANGE_OPTIONS.includes(key));
+  return unknown === undefined ? null : `the option ${unknown}`;
+}
+
+function validateScan(range: unknown): string | null {
+  if (!isOptionsObject(range)) return 'it must be an object, such as { prefix }';
+  for (const [key, value] of Object.entries(range)) {
+    const type = SCAN_OPTION_TYPES.get(key);
+    if (type === undefined)
+      return `${key} is unknown; the options are ${[...SCAN_OPTION_TYPES.keys()].join(', ')}`;
+    if (value !== undefined && typeof value !== type)
+      return `${key} must be a ${type}, but its type is ${typeof value}`;
+  }
+  const { limit = 0 } = range as ScanRange;
+  return limit >= 0 && Math.floor(limit) === limit
+    ? null
+    : `limit is ${limit}, but must be an integer from 0`;
+}

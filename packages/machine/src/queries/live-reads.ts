@@ -1,0 +1,154 @@
+import { SmaltiError } from '@smalti/core';
+import type { ReadSetShare, TrackedQuery } from '@smalti/core/internal';
+import type { ServiceCall } from '../formats/service-codecs.ts';
+import { HandlerScope } from '../maps/machine-map.ts';
+import type { AnyStore, Writes } from '../store/writes.ts';
+import { IndexedRange, RangeIndex } from './range-index.ts';
+import { copyBound, type KeyRange, type ReadSet, totalBytes } from './read-set.ts';
+
+/** The budget of a replica whose host has not set one. */
+const DEFAULT_BUDGET_BYTES = 64 * 1024 * 1024;
+
+/** The call of a live query has a function under this key, which takes the reads of a successful or rejected run before the state changes again. */
+export const KEEP_READS = Symbol('keep reads');
+/** The queue calls this member when a live query that it has deferred should be asked again. */
+export const MARK_STALE = Symbol('mark stale');
+export type TrackedCall = ServiceCall & {
+  readonly [KEEP_READS]?: (reads: ReadSet) => void;
+  readonly [MARK_STALE]?: () => void;
+};
+
+interface LiveQuery {
+  readonly onStale: () => void;
+  readonly share: ReadSetShare | undefined;
+  /** The sorted read set of the last run. The index has all of it, unless the query is stale. */
+  ranges: readonly IndexedRange<LiveQuery>[];
+  bytes: number;
+  /** True if the last run has enlarged the read set. */
+  hasGrown: boolean;
+  isStale: boolean;
+}
+
+/**
+ * Finds the live queries that a committed write touches, and keeps their read sets within a budget.
+ *
+ * A write removes only the ranges that it touches from the index. The others stay, because the next run usually reads them again.
+ */
+export class LiveReads {
+  /** The memory that all read sets may take. */
+  budgetBytes = DEFAULT_BUDGET_BYTES;
+  readonly #queries = new Set<LiveQuery>();
+  readonly #index = new RangeIndex<LiveQuery>();
+  #bytes = 0;
+
+  /** The number of open live queries. */
+  get size(): number {
+    return this.#queries.size;
+  }
+
+  track(call: ServiceCall, onStale: () => void, share?: ReadSetShare): TrackedQuery {
+    const live: LiveQuery = { onStale, share, ranges: [], bytes: 0, hasGrown: false, isStale: true };
+    this.#queries.add(live);
+    const query: TrackedCall = {
+      ...call,
+      [KEEP_READS]: (reads) => {
+        if (!this.#queries.has(live)) return;
+        const keep = (): void => this.#replaceRanges(live, reads.fit(this.#allowedBytes(live)));
+        if (share === undefined) keep();
+        else share.timed(keep);
+        live.isStale = false;
+      },
+      [MARK_STALE]: () => {
+        if (this.#queries.has(live)) markStale(live);
+      },
+    };
+    const close = (): void => {
+      this.#queries.delete(live);
+      this.#replaceRanges(live, []);
+    };
+    return { query, close, checkBudget: () => this.#checkBudget(live, call.name) };
+  }
+
+  markWrites({ ranges, keys }: Writes): void {
+    if (this.#queries.size === 0) return;
+    for (const [from, to] of ranges) this.#markReaders(from, to);
+    for (const [key] of keys) this.#markReaders(key, key);
+  }
+
+  markAll(): void {
+    for (const live of this.#queries) if (!live.isStale) markStale(live);
+  }
+
+  #markReaders(first: string, last: string): void {
+    for (const range of this.#index.overlapping(first, last)) {
+      this.#index.delete(range);
+      if (!range.owner.isStale) markStale(range.owner);
+    }
+  }
+
+  /**
+   * A read set may take a sixteenth of an empty budget, and steeply less as the budget fills. So large sets are widened first, and the last
+   * part of each budget remains for sets that cannot be widened further.
+   */
+  #allowedBytes({ share, bytes }: LiveQuery): number {
+    const budgets = [{ used: this.#bytes, limit: this.budgetBytes }, ...(share?.budgets() ?? [])];
+    return Math.min(...budgets.map(({ used, limit }) => (limit / 16) * (1 - (used - bytes) / limit) ** 5));
+  }
+
+  #checkBudget({ share, hasGrown }: LiveQuery, name: string): SmaltiError | null {
+    if (!hasGrown) return null;
+    const exceedsShare = share?.claim() === false;
+    if (!exceedsShare && this.#bytes <= this.budgetBytes) return null;
+    const why = exceedsShare
+      ? "those of the ticket's subject have used up their share of this node's memory: end some"
+      : `those of this node have used up their ${this.budgetBytes} bytes: end some, or raise --max-old-space-size`;
+    const text = `out of memory for the live query ${name}. Live queries record the keys that they read, and ${why}`;
+    return new SmaltiError('OVERLOADED', text, { retryable: true });
+  }
+
+  #replaceRanges(live: LiveQuery, ranges: readonly KeyRange[]): void {
+    const previous = live.ranges;
+    let at = 0;
+    live.ranges = ranges.map(({ from, to }) => {
+      let range: IndexedRange<LiveQuery> | undefined;
+      for (let old = previous[at]; old !== undefined && old.from <= from; old = previous[++at]) {
+        if (old.from === from && old.to === to) range = old;
+        else this.#index.delete(old);
+      }
+      range ??= new IndexedRange(copyBound(from), copyBound(to), live);
+      this.#index.add(range);
+      return range;
+    });
+    for (const old of previous.slice(at)) this.#index.delete(old);
+    const growth = totalBytes(ranges) - live.bytes;
+    live.hasGrown = growth > 0;
+    live.bytes += growth;
+    this.#bytes += growth;
+    live.share?.add(growth);
+  }
+}
+
+function markStale(live: LiveQuery): void {
+  live.isStale = true;
+  live.onStale();
+}
+
+/** Marks live queries while a replica runs a command that was logged in the form of `defineMachine`. */
+export class MarkingScope extends HandlerScope {
+  readonly #index: LiveReads;
+
+  constructor(store: AnyStore, warn: HandlerScope['warn'], index: LiveReads) {
+    super(store, warn);
+    this.#index = index;
+  }
+
+  override write(key: string, value: string | undefined): boolean {
+    this.#index.markWrites({ ranges: [], keys: [[key, value]] });
+    return super.write(key, value);
+  }
+
+  override clear(from: string, to: string): void {
+    this.#index.markWrites({ ranges: [[from, to]], keys: [] });
+    super.clear(from, to);
+  }
+}

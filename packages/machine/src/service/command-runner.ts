@@ -1,0 +1,265 @@
+import { type ApplyContext, ByteWriter } from '@smalti/core';
+import type { SessionKey } from '@smalti/core/client-session';
+import {
+  type CommandTurns,
+  joinIssues,
+  type RoundCall,
+  type ServiceHost,
+  ServiceReason,
+} from '@smalti/core/internal';
+import { checkedInput, encodeResult, findHandler, findOperation, pendingSchema } from '../calls/dispatch.ts';
+import { type Failure, OwnRejection } from '../calls/failures.ts';
+import { WriteSet } from '../calls/write-set.ts';
+import type { ServiceContext } from '../declaration/service-types.ts';
+import { CallFlag } from '../formats/raw-call.ts';
+import {
+  appendWrites,
+  asCall,
+  decodeCommand,
+  encodeRejection,
+  encodeWrites,
+  NO_INPUT,
+  type ServiceCall,
+  serviceCall,
+} from '../formats/service-codecs.ts';
+import { createState, MapWriter } from '../maps/machine-map.ts';
+import { type AnyStore, applyWrites, netGrowth, type Writes } from '../store/writes.ts';
+import { Repetitions } from '../tasks/repetitions.ts';
+import {
+  type ControlDeps,
+  controlTasks,
+  decodeTaskCall,
+  labelUpdate,
+  type TaskCall,
+  takeTask,
+  taskFunctions,
+  updateTask,
+} from '../tasks/task-calls.ts';
+import { Tasks } from '../tasks/tasks.ts';
+import type { Source } from '../time-limits/flows.ts';
+import type { Batch, LimitedRuns } from '../time-limits/limited-runs.ts';
+import { validateValue } from '../values/value-codec.ts';
+
+export const NOT_RUN: Failure = {
+  reason: ServiceReason.notRun,
+  message:
+    'the command was not run: a service takes only single calls, so use execute instead of feed or executeMany',
+};
+const SHED: Failure = {
+  reason: ServiceReason.notRun,
+  message:
+    'the command was not run, because slow commands have filled the queue of the leader (maxPendingBytes): send fewer at once, or make the handler faster',
+};
+/** Takes the place of a command for which no handler may run. */
+const NO_CALL = serviceCall('', NO_INPUT, 0, '');
+/** A write takes memory in the state and in the log. */
+const COPIES_IN_MEMORY = 2;
+/** The commands of a round share buffers of this size, because allocating a buffer costs more than filling it. */
+const COMMAND_BUFFER_BYTES = 4 * 1024;
+
+/** The time limit treats all firings as one caller's, so that many endless tasks cannot hold up other calls. No handler sees this text. */
+const FIRING_CALLER = '@scheduler';
+
+/** A firing has the name of its command, under which its failure is reported. */
+type Call = ServiceCall & { readonly builtIn?: TaskCall };
+
+interface CommandRunnerDeps extends ControlDeps {
+  readonly runs: LimitedRuns;
+  /** The runner writes to this copy of the state, and releases it. */
+  readonly fork: AnyStore;
+  readonly freeBytes: ServiceHost['freeBytes'];
+}
+
+/** Runs calls on the leader's fork of the state, and turns each into the command that is logged for it. */
+export class CommandRunner implements Batch<Uint8Array> {
+  readonly kind = 'command';
+  readonly #deps: CommandRunnerDeps;
+  readonly #host: ServiceHost;
+  readonly #calls: readonly RoundCall[];
+  readonly #freeBytes: { readonly limited: number; readonly unlimited: number };
+  readonly #writer = new ByteWriter(COMMAND_BUFFER_BYTES);
+  #usedMemoryBytes = 0;
+  #remainingLogBytes: number;
+  #lastScope: WriteSet | null = null;
+
+  constructor(deps: CommandRunnerDeps, calls: readonly RoundCall[], maxBytes: number) {
+    this.#deps = deps;
+    this.#host = deps.runs.host;
+    this.#calls = calls;
+    this.#remainingLogBytes = maxBytes;
+    this.#freeBytes = { limited: deps.freeBytes(true), unlimited: deps.freeBytes(false) };
+  }
+
+  /** Implements `RoundHooks.prepare`. */
+  prepare(): Uint8Array[] {
+    try {
+      const commands = this.#deps.runs.run(this);
+      while (this.#calls[commands.length]?.mayRun === false) commands.push(this.#failUnrun(commands.length));
+      return commands;
+    } finally {
+      // A terminated run has not closed its scope.
+      this.#lastScope?.close();
+      this.#deps.fork.release();
+    }
+  }
+
+  callAt(index: number): Call | null {
+    const call = this.#calls[index];
+    if (call === undefined || this.#remainingLogBytes <= 0 || this.#lastScope?.isTorn) return null;
+    return call.mayRun ? decodeCall(call.command) : NO_CALL;
+  }
+
+  sourceAt(index: number): Source {
+    return this.#calls[index]?.session;
+  }
+
+  run(call: Call, index: number, beforeRead: () => void): Uint8Array {
+    if (call === NO_CALL) return this.#failUnrun(index);
+    const { fork, runs } = this.#deps;
+    const scope = new WriteSet(fork, runs.warn, beforeRead, this.#host.maxCommandBytes);
+    this.#lastScope = scope;
+    try {
+      const { context } = this.#calls[index] as RoundCall;
+      const command =
+        call.builtIn === undefined
+          ? this.#encodeRun(call, scope, this.#runHandler(call, scope, context))
+          : this.#runBuiltIn(call.builtIn, scope, context);
+      this.#remainingLogBytes -= command.length;
+      return command;
+    } catch (thrown) {
+      if (!scope.isTorn) /* mark: fork-rolls-back */ scope.rollBack();
+      throw scope.rejection ?? thrown;
+    } finally {
+      scope.close();
+    }
+  }
+
+  fail({ name, builtIn }: Call, failure: Failure): Uint8Array {
+    const { message, isBarred } = failure;
+    // The task runner defers a task that was not run.
+    const reason = isBarred && builtIn !== undefined ? ServiceReason.notRun : failure.reason;
+    let command = encodeRejection(name, reason, joinIssues(message, failure.issues));
+    for (
+      let length = command.length >> 1;
+      command.length > this.#host.maxCommandBytes && length > 0;
+      length >>= 1
+    )
+      command = encodeRejection(name.slice(0, length), reason.slice(0, length), message.slice(0, length));
+    this.#remainingLogBytes -= command.length;
+    return command;
+  }
+
+  #failUnrun(index: number): Uint8Array {
+    return this.fail(NO_CALL, this.#calls[index]?.isShed ? SHED : NOT_RUN);
+  }
+
+  #encodeRun(call: ServiceCall, scope: WriteSet, result: Uint8Array): Uint8Array {
+    const { writes } = scope;
+    const command = appendWrites(this.#writer.reset(), call.name, 0, result, writes).cut();
+    scope.checkSize(command.length);
+    this.#admit(call, scope, writes);
+    return command;
+  }
+
+  /** Only a fired command needs free memory, so that tasks can finish on a full node. */
+  #runBuiltIn(builtIn: TaskCall, scope: WriteSet, context: ApplyContext): Uint8Array {
+    const tasks = new Tasks(scope);
+    if (builtIn[0] === '@plan' || builtIn[0] === '@control') {
+      const repetitions = new Repetitions(this.#deps.table, scope, this.#host);
+      const result =
+        builtIn[0] === '@plan'
+          ? repetitions.plan(builtIn[1], context)
+          : controlTasks(this.#deps, tasks, repetitions, builtIn[2], builtIn[3], context);
+      const command = encodeWrites(builtIn[0], 0, encodeResult(result), scope.writes);
+      scope.checkSize(command.length);
+      return command;
+    }
+    if (builtIn[0] === '@fire') {
+      const task = takeTask(tasks, builtIn[1], context.time);
+      if (task !== undefined) {
+        const call = serviceCall(task.name, task.input, 0, '');
+        this.#runHandler(call, scope, context);
+        return this.#encodeRun(call, scope, encodeResult(true));
+      }
+    } else if (updateTask(tasks, builtIn, context.time)) {
+      return encodeWrites(...labelUpdate(this.#deps.table, builtIn), encodeResult(true), scope.writes);
+    }
+    return encodeWrites(builtIn[0], 0, encodeResult(false), scope.writes);
+  }
+
+  /** Runs the schema and the handler, and returns the encoded result. */
+  #runHandler(call: ServiceCall, scope: WriteSet, context: ApplyContext): Uint8Array {
+    const { table } = this.#deps;
+    const operation = findOperation(table, 'command', call);
+    const handler = findHandler(operation, context.version);
+    const input = checkedInput('command', call, pendingSchema(table, call, operation));
+    const state = createState(table.maps, MapWriter, scope);
+    const result = encodeResult(handler(state, input, this.#createContext(call, scope, context)));
+    if (/* mark: round-rejection */ scope.rejection !== null) throw scope.rejection;
+    if (scope.isTorn) throw new RangeError('a write to a map failed, and the handler caught the exception');
+    // A getter or an iterator in the result can break its encoding, and such an entry would stop every replica for good.
+    validateValue(result);
+    return result;
+  }
+
+  #createContext({ caller }: ServiceCall, scope: WriteSet, context: ApplyContext): ServiceContext {
+    const { time, at, version } = context;
+    const { reject } = scope;
+    const { schedule, cancel } = taskFunctions(this.#deps.table, scope, context);
+    return {
+      time,
+      at: { ...at },
+      version,
+      reject,
+      caller: caller || null,
+      random: this.#random,
+      schedule,
+      cancel,
+    };
+  }
+
+  readonly #random = (): number => this.#host.random.next();
+
+  /** Rejects a call whose writes do not fit in memory. A call that does not enlarge the state always passes. */
+  #admit({ name, flags }: ServiceCall, scope: WriteSet, writes: Writes): void {
+    const { limited, unlimited } = this.#freeBytes;
+    const free = Math.max(0, (flags & CallFlag.limited ? limited : unlimited) - this.#usedMemoryBytes);
+    let needed = COPIES_IN_MEMORY * scope.maxGrowth;
+    if (needed > free) {
+      // The exact figure needs the previous values, which a paged state may have to read from disk.
+      scope.rollBack();
+      needed = COPIES_IN_MEMORY * Math.max(0, netGrowth(this.#deps.fork, writes));
+      if (needed > free) {
+        const text = `out of memory: the command ${name} needs ${needed} bytes, but ${Math.floor(free)} are free. Delete data, or give the nodes more memory`;
+        throw new OwnRejection(ServiceReason.outOfMemory, text);
+      }
+      applyWrites(this.#deps.fork, writes);
+    }
+    this.#usedMemoryBytes += needed;
+  }
+}
+
+/** Creates the queue in which client sessions wait for the turns of their commands. */
+export function createCommandTurns(runs: LimitedRuns): CommandTurns {
+  const flows = runs.createFlows<SessionKey>('command');
+  return {
+    isPaused: () => runs.pauses.longMs('command') > 0,
+    waitMs: (session, command) => flows.waitMs(decodeCall(command), session),
+    add: (session, command) => flows.add(session, command === null ? NO_CALL : decodeCall(command), session),
+    quick: () => flows.quick(),
+    due: () => flows.due(),
+    nextMs: () => flows.nextMs(),
+  };
+}
+
+function decodeCall(command: Uint8Array): Call {
+  try {
+    const decoded = asCall(decodeCommand(command)) ?? NO_CALL;
+    const builtIn = decodeTaskCall(decoded);
+    if (builtIn === null) return decoded;
+    if (builtIn[0] !== '@fire') return { ...decoded, builtIn };
+    return { ...decoded, builtIn, name: String(builtIn[1].name), caller: FIRING_CALLER };
+  } catch {
+    return NO_CALL;
+  }
+}

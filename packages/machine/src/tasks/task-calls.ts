@@ -1,0 +1,251 @@
+// Handlers, members and the leader's task runner change tasks only through these calls, which run in the leader's rounds.
+import { type ApplyContext, RejectCommand, SmaltiError } from '@smalti/core';
+import { checkOptions } from '@smalti/core/internal';
+import { OUTCOMES, outcomeOf } from '../calls/call-counts.ts';
+import type { Failure } from '../calls/failures.ts';
+import type { WriteSet } from '../calls/write-set.ts';
+import { parseInput } from '../declaration/call-input.ts';
+import { type HandlerTable, HIDDEN_PREFIX } from '../declaration/handler-table.ts';
+import type {
+  ScheduledTask,
+  ServiceContext,
+  ServiceDefinition,
+  TaskListOptions,
+} from '../declaration/service-types.ts';
+import { type ServiceCall, serviceCall } from '../formats/service-codecs.ts';
+import { encodeText } from '../values/binary-string.ts';
+import { inputCodec } from '../values/value-codec.ts';
+import { type Repetitions, repetitionName, type ServiceTable } from './repetitions.ts';
+import { MAX_ERROR_LENGTH, maxUpdateBytes, newTask, type Task, type TaskRef, Tasks } from './tasks.ts';
+
+/** A command fails once this many leaders have stopped during its claim. */
+export const COMMAND_LIMITS = { maxAttempts: 5, timeoutMs: 0 };
+const MAX_KEY_BYTES = 1024;
+const MAX_LISTED_TASKS = 1000;
+const DEFERRAL_MS = 1000;
+
+/** The caller of `runNow` or `cancel` gets these reasons and messages. */
+const CONTROL_REFUSALS = {
+  held: 'the tasks are on hold: release them first, with smalti release-tasks or scheduled.release()',
+  running: 'the leader is running an attempt: wait for its result, or for its timeoutMs',
+  declared:
+    'its repetition is still declared: cancel the listed key of one occurrence, hold the tasks, or remove the declaration first',
+  'piled-up': 'too many occurrences of its repetition are pending: run or cancel those first',
+};
+/** A leader of release 0.6.0 takes the first input of `@control` for a task, finds none, and returns false. */
+const NO_TASK = { key: '', id: '' };
+
+type ControlVerb = 'hold' | 'release' | 'cancel' | 'run';
+type ControlResult = 'done' | 'missing' | keyof typeof CONTROL_REFUSALS;
+
+/** Each built-in call has this input. All but `@list` and `@control` return false, and write nothing, if their task is not in the expected state. */
+export interface TaskInputs {
+  /** Deletes the task and runs its command, in one write set. */
+  '@fire': [task: TaskRef];
+  /** Counts an attempt, and keeps the next one from starting during the lease. */
+  '@claim': [task: TaskRef, leaseMs: number];
+  /** Ends an attempt. A failure without a backoff is final. */
+  '@done': [task: TaskRef, failure: Failure | null, backoffMs: number | null];
+  /** Postpones a task that could not run, and refunds its claim. */
+  '@defer': [task: TaskRef];
+  '@retry': [key: string];
+  /** Plans a repetition, and returns warnings. */
+  '@plan': [name: string];
+  '@control': [task: typeof NO_TASK, verb: ControlVerb, key: string];
+  '@list': [options: TaskListOptions];
+}
+
+export type TaskCall = { [Name in keyof TaskInputs]: [Name, ...TaskInputs[Name]] }[keyof TaskInputs];
+
+export function encodeTaskCall(...[name, ...input]: TaskCall): ServiceCall {
+  return serviceCall(name, inputCodec.encode(input), 0, '');
+}
+
+/** Returns null for the call of a handler. Every call from a client has flags, even if an older node has received it. */
+export function decodeTaskCall({ name, input, flags }: ServiceCall): TaskCall | null {
+  if (flags !== 0 || !name.startsWith(HIDDEN_PREFIX)) return null;
+  return [name, ...(inputCodec.decode(input) as unknown[])] as TaskCall;
+}
+
+/** Implements the first half of `@fire`. Returns the task if its command must run. */
+export function takeTask(tasks: Tasks, ref: TaskRef, time: number): Task | undefined {
+  const task = tasks.find(ref);
+  if (tasks.heldSince !== null) return undefined;
+  if (task === undefined || /* mark: fire-time */ time < task.dueAt) return undefined;
+  /* mark: fire-deletes-task */ tasks.delete(task.key);
+  return task;
+}
+
+/** Implements the built-in commands that run none of the user's code. */
+export function updateTask(tasks: Tasks, call: TaskCall, time: number): boolean {
+  const after = (ms: number | null) => (ms === null ? null : Math.ceil(time + ms));
+  if (call[0] === '@retry') {
+    const failed = tasks.get(call[1]);
+    if (failed?.nextAt !== null) return false;
+    tasks.set({ ...failed, nextAt: after(0), attempts: 0, error: null });
+    return true;
+  }
+  const task = tasks.find(call[1] as TaskRef);
+  if (task === undefined) return false;
+  const { attempts } = task;
+  switch (call[0]) {
+    case '@claim':
+      if (time < task.nextAt || tasks.heldSince !== null) return false;
+      tasks.claim(task, /* mark: claim-lease */ after(call[2]));
+      return true;
+    case '@defer':
+      tasks.set(
+        { ...task, attempts: Math.max(0, attempts - 1), nextAt: after(DEFERRAL_MS) },
+        Math.max(0, tasks.openClaims(task) - 1),
+      );
+      return true;
+    case '@done': {
+      const [, , failure, backoffMs] = call;
+      if (/* mark: attempt-failure */ failure === null) return tasks.delete(task.key);
+      const { reason, message } = failure;
+      const error = (reason === message ? reason : `${reason}: ${message}`).slice(0, MAX_ERROR_LENGTH);
+      tasks.set({ ...task, attempts: Math.max(1, attempts), nextAt: after(backoffMs), error });
+      return true;
+    }
+    default:
+      return false;
+  }
+}
+
+export interface ControlDeps {
+  readonly table: ServiceTable;
+  /** Returns the tasks whose actions this leader has in flight. */
+  runningActions(): readonly TaskRef[];
+}
+
+/** Implements `@control`. It returns false for the verb of a later release. */
+export function controlTasks(
+  { table, runningActions }: ControlDeps,
+  tasks: Tasks,
+  repetitions: Repetitions,
+  verb: ControlVerb,
+  key: string,
+  context: ApplyContext,
+): ControlResult | false {
+  const now = Math.floor(context.time);
+  switch (verb) {
+    case 'hold':
+      tasks.heldSince ??= now;
+      return 'done';
+    case 'release':
+      tasks.heldSince = null;
+      return 'done';
+    case 'cancel':
+      return tasks.delete(key) ? 'done' : repetitions.control(verb, key, context);
+    case 'run': {
+      if (tasks.heldSince !== null) return 'held';
+      const task = tasks.get(key);
+      if (task === undefined) return repetitions.control(verb, key, context);
+      if (task.nextAt === null) return updateTask(tasks, ['@retry', key], now) && 'done';
+      if (tasks.openClaims(task) > 0 && runningActions().some(({ id }) => id === task.id)) return 'running';
+      // A lost last attempt is refunded, because the task would otherwise fail without running.
+      const { maxAttempts } = table.actions.get(task.name) ?? COMMAND_LIMITS;
+      if (task.nextAt <= now && task.attempts < maxAttempts) return 'done';
+      const attempts = Math.min(task.attempts, maxAttempts - 1);
+      tasks.set({ ...task, attempts, dueAt: Math.min(task.dueAt, now), nextAt: now });
+      return 'done';
+    }
+    default:
+      return false;
+  }
+}
+
+/** Returns the name and the outcome of an update's entry. The metrics count the attempts of an action by them. */
+export function labelUpdate(table: HandlerTable, call: TaskCall): [name: string, outcome: number] {
+  if (call[0] !== '@done' || !table.actions.has(call[1].name)) return [call[0], 0];
+  const [, { name }, failure] = call;
+  return [name, failure === null ? 0 : OUTCOMES.indexOf(outcomeOf(failure))];
+}
+
+/** Returns the functions with which one run of a handler changes tasks. */
+export function taskFunctions(
+  { commands, actions, repetitions }: ServiceTable,
+  scope: WriteSet,
+  context: ApplyContext,
+): Pick<ServiceContext, 'schedule' | 'cancel'> {
+  let count = 0;
+  return {
+    schedule(key, delayMs, name, value, extra?: unknown) {
+      scope.checkExtraArgument('schedule', 'schedule', extra);
+      if (repetitions.has(repetitionName(checkKey(key))))
+        throw invalid(
+          `the task key ${key}`,
+          'outside the keys of repeating tasks, which start with @repeat/',
+        );
+      if (!commands.has(name) && !actions.has(name))
+        throw new TypeError(`cannot schedule ${String(name)}: declare a command or an action with this name`);
+      if (typeof delayMs !== 'number')
+        throw new TypeError(
+          `cannot schedule ${name} with the delay ${String(delayMs)}, whose type is ${typeof delayMs}: pass a number of milliseconds, such as 5_000 for five seconds`,
+        );
+      const dueAt = Math.ceil(context.time) + Math.ceil(Math.max(0, delayMs));
+      if (!Number.isSafeInteger(dueAt))
+        throw new RangeError(
+          `cannot schedule ${name} with the delay ${delayMs}: pass a number of milliseconds that keeps the due time below 2 ** 53`,
+        );
+      const input = inputCodec.encode(value);
+      const schema = commands.get(name)?.schema;
+      const parsed = schema && parseInput({ kind: 'command', name, schema }, input, false);
+      if (parsed instanceof SmaltiError) throw new TypeError(`cannot schedule ${name}: ${parsed.message}`);
+      const task = newTask({ key, name, input, dueAt }, context, count++);
+      scope.checkSize(maxUpdateBytes(task));
+      new Tasks(scope).set(task);
+    },
+    cancel(key, extra?: unknown) {
+      scope.checkExtraArgument('cancel', 'cancel', extra, key);
+      return new Tasks(scope).delete(checkKey(key));
+    },
+  };
+}
+
+export const scheduledTasks: ServiceDefinition['scheduled'] = (group) => ({
+  async list(options = {}) {
+    checkOptions('scheduled.list', options, { state: true, after: true, limit: true });
+    const { state, after, limit } = options;
+    if (state !== undefined && state !== 'failed') throw invalid(`the state ${state}`, "'failed' or absent");
+    if (after !== undefined) checkKey(after);
+    if (limit !== undefined && !(Number.isInteger(limit) && limit >= 0 && limit <= MAX_LISTED_TASKS))
+      throw invalid(`the limit ${limit}`, `an integer from 0 to ${MAX_LISTED_TASKS}`);
+    const { result } = await group.query(encodeTaskCall('@list', { state, after, limit }), 'strong');
+    return result as ScheduledTask[];
+  },
+  retry: async (key) => (await group.execute(encodeTaskCall('@retry', checkKey(key)))).result === true,
+  cancel: (key) => sendControl(group, 'cancel', key),
+  runNow: (key) => sendControl(group, 'run', key),
+  hold: async () => void (await sendControl(group, 'hold', '')),
+  release: async () => void (await sendControl(group, 'release', '')),
+});
+
+async function sendControl(
+  group: Parameters<typeof scheduledTasks>[0],
+  verb: ControlVerb,
+  key: string,
+): Promise<boolean> {
+  const result = (await group.execute(encodeTaskCall('@control', NO_TASK, verb, checkKey(key)))).result as
+    | ControlResult
+    | false;
+  if (result === 'done' || result === 'missing') return result === 'done';
+  if (result === false) {
+    const text = `cannot ${verb} tasks, because the leader runs release 0.6.0: upgrade all members first`;
+    throw new SmaltiError('VERSION_MISMATCH', text, { outcome: 'not-applied' });
+  }
+  const text = `cannot ${verb} the task ${JSON.stringify(key)}, because ${CONTROL_REFUSALS[result]}`;
+  throw new SmaltiError('REJECTED', text, { outcome: 'not-applied', cause: new RejectCommand(result, text) });
+}
+
+function checkKey(key: string): string {
+  if (typeof key !== 'string') throw invalid(`a task key of the type ${typeof key}`, 'a string');
+  const { length } = encodeText(key);
+  if (length > MAX_KEY_BYTES)
+    throw invalid(`a task key of ${length} bytes`, `at most ${MAX_KEY_BYTES} bytes long`);
+  return key;
+}
+
+function invalid(subject: string, expected: string): SmaltiError {
+  return new SmaltiError('BAD_OPTION', `${subject} is invalid: it must be ${expected}`);
+}

@@ -1,0 +1,466 @@
+import { onAbort, RejectCommand, SmaltiError, type Timer } from '@smalti/core';
+import { runDetached, ServiceReason, type TaskRunnerHost, wasTerminated } from '@smalti/core/internal';
+import { type Failure, toFailure } from '../calls/failures.ts';
+import type { Action } from '../declaration/handler-table.ts';
+import { type ServiceCall, serviceCall } from '../formats/service-codecs.ts';
+import type { HandlerScope } from '../maps/machine-map.ts';
+import type { LimitedRuns } from '../time-limits/limited-runs.ts';
+import { inputCodec } from '../values/value-codec.ts';
+import { ActionCalls } from './action-calls.ts';
+import { Repetitions, type ServiceTable } from './repetitions.ts';
+import { COMMAND_LIMITS, encodeTaskCall, type TaskCall } from './task-calls.ts';
+import { MAX_ERROR_LENGTH, type PendingTask, type Task, type TaskRef, Tasks } from './tasks.ts';
+
+const MAX_FIRINGS = 256;
+/** Commands fire in the order of their times. After this long, other commands overtake the one that holds up its batch. */
+const MAX_BATCH_WAIT_MS = 1000;
+const MAX_RUNS_PER_ACTION = 16;
+/** An action runs apart from other suspects once this many of its attempts in a row were lost with their leaders. */
+const MAX_LOST_ATTEMPTS = 2;
+/** The synchronous start of an action may load a large library, which a termination would leave half loaded for good. */
+const ACTION_START_MS = 5000;
+/** A start is long if it takes this many time limits of a command. Together they equal the election timeout. */
+const LONG_START_LIMITS = 4;
+/** The long starts of an action are forgotten after this time without another one. */
+const LONG_START_MEMORY_MS = 600_000;
+const LEASE_MARGIN_MS = 5000;
+const MIN_BACKOFF_MS = 1000;
+const MAX_BACKOFF_MS = 300_000;
+const RETRY_MS = 100;
+/** Group time can jump, and a version can become active, without a write to a task. */
+const MAX_SLEEP_MS = 1000;
+const MAX_CHAIN_LENGTH = 100;
+/** A plan that was rejected, for example for its size, is tried again after this time. */
+const PLAN_RETRY_MS = 10_000;
+
+interface ReplicaState {
+  openScope(): HandlerScope;
+  logsWrites(): boolean;
+}
+
+interface LongStarts {
+  readonly totalMs: number;
+  readonly lastAt: number;
+}
+
+/** Sums the recent long starts of each action. The key is the watchdog, of which a process has one. */
+const longStarts = new WeakMap<object, Map<string, LongStarts>>();
+
+/** Plans the repetitions, fires the due commands and runs the due actions, for one term of this node's leadership. */
+export class TaskRunner {
+  /** Implements `TaskHooks.nextTaskAt`. */
+  nextAt = 0;
+  readonly #table: ServiceTable;
+  readonly #runs: LimitedRuns;
+  readonly #leadership: TaskRunnerHost;
+  readonly #state: ReplicaState;
+  /** The repetitions whose plans are in flight. */
+  readonly #planning = new Set<string>();
+  /** The group times before which rejected plans are not sent again. */
+  readonly #planRetries = new Map<string, number>();
+  #wasHeld = false;
+  /** The tasks of the actions in flight, by their ids. */
+  readonly #running = new Map<string, TaskRef>();
+  /** The id of the suspect action that is in flight. */
+  #suspectId: string | null = null;
+  #isFiring = false;
+  /** The client sessions of the batches that have exceeded {@link MAX_BATCH_WAIT_MS}. */
+  readonly #slowBatches = new Set<number>();
+  /** The commands that hold up those batches. */
+  readonly #slowNames = new Set<string>();
+  /** The previous leader may have fired the first batch, and one of its commands may have ended that process. */
+  #isFirstBatch = true;
+  /** Counts the generations of tasks that have started at one reading of the clock. `index` was applied when the last one started. */
+  #chain: { readonly at: number; length: number; index: number } | null = null;
+  #changeCount = 0;
+  #isPollDue = false;
+  #timer: Timer | undefined;
+
+  constructor(table: ServiceTable, runs: LimitedRuns, leadership: TaskRunnerHost, state: ReplicaState) {
+    this.#table = table;
+    this.#runs = runs;
+    this.#leadership = leadership;
+    this.#state = state;
+    onAbort([leadership.signal], () => this.#timer?.cancel());
+    this.#pollSoon();
+  }
+
+  get runningActions(): readonly TaskRef[] {
+    return this.#leadership.signal.aborted ? [] : [...this.#running.values()];
+  }
+
+  /** May be called while the state is changing. */
+  tasksChanged(): void {
+    this.#changeCount += 1;
+    this.#pollSoon();
+  }
+
+  #pollSoon(): void {
+    if (this.#isPollDue) return;
+    this.#isPollDue = true;
+    void Promise.resolve().then(() => this.#poll());
+  }
+
+  #pollAfter(ms: number): void {
+    this.#timer?.cancel();
+    if (!this.#leadership.signal.aborted)
+      this.#timer = this.#runs.host.clock.setTimer(ms, () => this.#poll());
+  }
+
+  #poll(): void {
+    this.#isPollDue = false;
+    this.#timer?.cancel();
+    if (this.#leadership.signal.aborted) return;
+    try {
+      const now = this.#leadership.time();
+      const nextAt = this.#checkHold()
+        ? Number.POSITIVE_INFINITY
+        : Math.min(this.#planRepetitions(now), this.#startDueTasks(now));
+      if (Number.isFinite(nextAt)) this.#pollAfter(Math.min(Math.ceil(nextAt - now), MAX_SLEEP_MS));
+      this.nextAt = this.#isBusy ? 0 : nextAt;
+      if (!this.#isBusy) this.#leadership.onIdle?.(nextAt);
+    } catch {
+      // The state is unreadable until the runtime has repaired it.
+      this.#pollAfter(RETRY_MS);
+    }
+  }
+
+  get #isBusy(): boolean {
+    return this.#isFiring || this.#slowBatches.size + this.#running.size + this.#planning.size > 0;
+  }
+
+  /** Returns true during a hold, and logs each hold that this leader finds. */
+  #checkHold(): boolean {
+    const since = this.#read((tasks) => tasks.heldSince);
+    if (since !== null && !this.#wasHeld) {
+      const text = `the tasks have been on hold since ${new Date(since).toISOString()}, so none starts: release them with smalti release-tasks or scheduled.release()`;
+      this.#runs.faults.warnOfTasks(`hold ${since}`, text);
+    }
+    this.#wasHeld = since !== null;
+    return this.#wasHeld;
+  }
+
+  /** Sends the plans that are due, and returns the group time of the next one. */
+  #planRepetitions(now: number): number {
+    let nextAt = Number.POSITIVE_INFINITY;
+    for (const [name, declared] of this.#table.repetitions) {
+      if (this.#planning.has(name)) continue;
+      const planAt = this.#read((_, scope) =>
+        new Repetitions(this.#table, scope, this.#runs.host).planAt(name, declared),
+      );
+      const isActive =
+        this.#state.logsWrites() && (this.#table.commands.get(name)?.since ?? 1) <= this.#runs.host.version();
+      const at = Math.max(isActive ? planAt : now + MAX_SLEEP_MS, this.#planRetries.get(name) ?? 0);
+      if (at > now) nextAt = Math.min(nextAt, at);
+      else this.#track(() => this.#plan(name));
+    }
+    return nextAt;
+  }
+
+  async #plan(name: string): Promise<void> {
+    const warn = (text: string) => this.#runs.faults.warnOfTasks(name, `the repeating task ${name}: ${text}`);
+    this.#planning.add(name);
+    try {
+      const { result } = await this.#leadership.execute(encodeTaskCall('@plan', name), 0);
+      if (Array.isArray(result) && result.length > 0) warn(result.join('; '));
+    } catch (error) {
+      const { cause } = error as Error;
+      if (!(cause instanceof RejectCommand)) throw error;
+      this.#planRetries.set(name, this.#leadership.time() + PLAN_RETRY_MS);
+      warn(`planning has failed, and will be retried: ${cause.message}`);
+    } finally {
+      this.#planning.delete(name);
+    }
+  }
+
+  /** Returns the group time of the next task. It reads only the declared names, so a task that this code lacks waits at no cost. */
+  #startDueTasks(now: number): number {
+    let nextAt = Number.POSITIVE_INFINITY;
+    let isChainHeld = false;
+    const suspects: PendingTask[] = [];
+    const readDue = (name: string, limit: number, since = 1): PendingTask[] =>
+      this.#read((tasks) => {
+        const due: PendingTask[] = [];
+        const earliest = since > this.#runs.host.version() ? now + MAX_SLEEP_MS : 0;
+        for (const task of tasks.pending(name)) {
+          const at = Math.max(/* mark: next-attempt */ task.nextAt, earliest);
+          if (at > now) nextAt = Math.min(nextAt, at);
+          if (at > now || due.length === limit) break;
+          if (this.#running.has(task.id)) continue;
+          if (this.#isSuspectAction(task)) suspects.push(task);
+          else if (this.#admitToChain(task)) due.push(task);
+          else isChainHeld = true;
+        }
+        return due;
+      });
+    if (!this.#isFiring) {
+      const due = [...this.#table.commands]
+        .filter(([name]) => !this.#slowNames.has(name))
+        .flatMap(([name, { since }]) => readDue(name, MAX_FIRINGS, since));
+      if (due.length === 0) this.#isFirstBatch = false;
+      else this.#track(() => this.#fireBatch(due.sort((a, b) => a.nextAt - b.nextAt).slice(0, MAX_FIRINGS)));
+    }
+    if (this.#leadership.isDraining?.()) return Math.min(nextAt, now + RETRY_MS);
+    const dueActions = [...this.#table.actions.keys()].flatMap((name) => readDue(name, this.#freeRuns(name)));
+    const [suspect] = suspects.sort((a, b) => a.nextAt - b.nextAt);
+    if (suspect !== undefined && this.#suspectId === null) {
+      this.#suspectId = suspect.id;
+      this.#startAction(suspect);
+    }
+    for (const task of dueActions) if (this.#freeRuns(task.name) > 0) this.#startAction(task);
+    if (isChainHeld) nextAt = Math.min(nextAt, now + MAX_SLEEP_MS);
+    else if (!this.#isBusy) this.#chain = null;
+    return nextAt;
+  }
+
+  /**
+   * Returns true for an action that may have ended its leaders. Suspects run one at a time, so that a fatal one uses up only its own
+   * attempts. Before a task's last attempt, one loss is enough.
+   */
+  #isSuspectAction({ name, attempts, openClaims }: PendingTask): boolean {
+    const attemptsLeft = (this.#table.actions.get(name)?.maxAttempts ?? 0) - attempts;
+    return attemptsLeft > 0 && openClaims >= (attemptsLeft === 1 ? 1 : MAX_LOST_ATTEMPTS);
+  }
+
+  /** Returns how many more tasks of this action may start. */
+  #freeRuns(name: string): number {
+    return MAX_RUNS_PER_ACTION - [...this.#running.values()].filter((each) => each.name === name).length;
+  }
+
+  #startAction(task: TaskRef): void {
+    const end = (): void => {
+      this.#running.delete(task.id);
+      if (this.#suspectId === task.id) this.#suspectId = null;
+    };
+    this.#running.set(task.id, task);
+    this.#track(() => this.#attempt(task, this.#table.actions.get(task.name) as Action).finally(end));
+  }
+
+  /**
+   * Returns false if the task must wait for the clock. Virtual time moves only when nothing is due, so tasks that keep scheduling others
+   * without a delay would stop it for good. A real clock moves during each commit.
+   */
+  #admitToChain({ id, name }: TaskRef): boolean {
+    const { host, warn } = this.#runs;
+    const at = host.clock.now();
+    if (this.#chain?.at !== at) this.#chain = { at, length: 0, index: 0 };
+    // An id starts with the index of the entry that scheduled the task.
+    if (Number.parseInt(id, 10) <= this.#chain.index) return true;
+    if (this.#chain.length === MAX_CHAIN_LENGTH) return false;
+    if (++this.#chain.length === MAX_CHAIN_LENGTH) {
+      const text = `the task ${name} is number ${MAX_CHAIN_LENGTH} in a chain that has run while the clock stood still, so the next waits up to ${MAX_SLEEP_MS} ms: give a repeating task a delay`;
+      warn(`chain of ${name}`, text);
+    }
+    this.#chain.index = host.applied().index;
+    return true;
+  }
+
+  /** Polls again after the work. A failed call needs no handling, because its task stays in the state. */
+  #track(work: () => Promise<void>): void {
+    const before = this.#changeCount;
+    const poll = () => (this.#changeCount === before ? this.#pollAfter(RETRY_MS) : this.#pollSoon());
+    work().then(poll, poll);
+  }
+
+  /** A command that may end the process is claimed and fired alone, so that it uses up only its own attempts. */
+  async #fireBatch(batch: readonly TaskRef[]): Promise<void> {
+    const isSuspect = ({ attempts }: TaskRef) => this.#isFirstBatch || attempts > 0;
+    this.#isFiring = true;
+    try {
+      for (const task of batch.filter(isSuspect)) {
+        const claimed = await this.#claim(task, COMMAND_LIMITS);
+        if (claimed !== null) await this.#fire(claimed);
+      }
+      await this.#fireTogether(batch.filter((task) => !isSuspect(task)));
+      this.#isFirstBatch = false;
+    } finally {
+      this.#isFiring = false;
+    }
+  }
+
+  /**
+   * Resolves when all tasks have been fired, or after {@link MAX_BATCH_WAIT_MS}. The next batch then fires the tasks of other commands
+   * again, in another session. Only the first firing finds its task.
+   */
+  #fireTogether(tasks: readonly TaskRef[]): Promise<void> {
+    const [session, unsettled] = [this.#freeSession(), new Set(tasks)];
+    const firings = tasks.map((task) => this.#fire(task).finally(() => unsettled.delete(task)));
+    const settled = Promise.allSettled(firings);
+    return new Promise((resolve) => {
+      const timer = this.#runs.host.clock.setTimer(MAX_BATCH_WAIT_MS, () => {
+        const [slow] = unsettled;
+        if (slow === undefined) return;
+        const own = Promise.allSettled(firings.filter((_, at) => tasks[at]?.name === slow.name));
+        this.#slowNames.add(slow.name);
+        this.#track(() => own.then(() => void this.#slowNames.delete(slow.name)));
+        this.#slowBatches.add(session);
+        this.#track(() => settled.then(() => void this.#slowBatches.delete(session)));
+        resolve();
+      });
+      void settled.then(() => {
+        timer.cancel();
+        resolve();
+      });
+    });
+  }
+
+  /** Returns the first session for firings that no slow batch occupies. */
+  #freeSession(): number {
+    let session = 1;
+    while (this.#slowBatches.has(session)) session += 1;
+    return session;
+  }
+
+  async #fire(task: TaskRef): Promise<void> {
+    try {
+      const isFired = await this.#send('@fire', task);
+      if (!isFired && task.attempts > 0 && this.#checkHold()) await this.#send('@defer', task);
+    } catch (error) {
+      const { cause } = error as Error;
+      if (!(cause instanceof RejectCommand)) throw error;
+      const { reason, message } = cause;
+      const failure = { reason, message: message.slice(0, MAX_ERROR_LENGTH - reason.length) };
+      const isTemporary = reason === ServiceReason.outOfMemory || reason === ServiceReason.notRun;
+      await (isTemporary ? this.#send('@defer', task) : this.#giveUp(task, failure));
+    }
+  }
+
+  /** Records the final failure of a task, unless the task was cancelled or replaced meanwhile. */
+  async #giveUp(task: TaskRef, failure: Failure): Promise<void> {
+    if (await this.#send('@done', task, failure, null)) this.#runs.faults.reportFailedTask(task, failure);
+  }
+
+  /** Returns null if no attempt may start. */
+  async #claim(task: TaskRef, { maxAttempts, timeoutMs }: Omit<Action, 'run'>): Promise<TaskRef | null> {
+    const { name, attempts } = task;
+    if (attempts < maxAttempts)
+      return (await this.#send('@claim', task, timeoutMs + LEASE_MARGIN_MS))
+        ? { ...task, attempts: attempts + 1 }
+        : null;
+    // Only actions are drained.
+    const remedy = this.#table.actions.has(name)
+      ? 'raise actionDrainTimeoutMs (--action-drain-timeout) and retry the task'
+      : 'retry the task';
+    const message = `attempt ${attempts} of ${name} was the last, and its leader recorded no result. If a stop or handover interrupted the attempt, ${remedy}. Otherwise, first check whether the task ends the process`;
+    await this.#giveUp(task, { reason: ServiceReason.timeLimit, message });
+    return null;
+  }
+
+  async #attempt(due: TaskRef, action: Action): Promise<void> {
+    const claimed = await this.#claim(due, action);
+    if (claimed === null) return;
+    const { signal } = this.#leadership;
+    // A new claim would wait for the next round, which may cause the next pause.
+    while (!signal.aborted && this.#runs.pauses.longMs('action') > 0) await this.#awaitPause();
+    if (signal.aborted) return;
+    const task = this.#read((tasks) => tasks.find(claimed));
+    if (task === undefined) return;
+    if (this.#checkHold() || this.#leadership.isDraining?.())
+      return void (await this.#send('@defer', claimed));
+    const failure = await this.#runAction(task, action);
+    if (failure === null) return void (await this.#send('@done', claimed, null, null));
+    this.#runs.faults.report(task.name, { frames: '', ...failure }, task.key);
+    const jitter = 1 + this.#runs.host.random.next() / 4;
+    const backoffMs = /* mark: action-backoff */ Math.min(
+      MIN_BACKOFF_MS * 2 ** due.attempts * jitter,
+      MAX_BACKOFF_MS,
+    );
+    const { reason, message } = failure;
+    if (task.attempts >= action.maxAttempts) await this.#giveUp(claimed, { reason, message });
+    else await this.#send('@done', claimed, { reason, message }, backoffMs);
+  }
+
+  /** Resolves when the current pause or the leadership ends. */
+  #awaitPause(): Promise<void> {
+    return new Promise((resolve) => {
+      const end = (): void => {
+        timer.cancel();
+        unlisten();
+        resolve();
+      };
+      const timer = this.#runs.host.clock.setTimer(Math.ceil(this.#runs.pauses.longMs('action')), end);
+      const unlisten = onAbort([this.#leadership.signal], end);
+    });
+  }
+
+  /** Resolves with null for a success, and rejects when the leadership ends. */
+  #runAction(
+    { key, id, name, input, attempts: attempt }: Task,
+    { run, timeoutMs }: Action,
+  ): Promise<Failure | null> {
+    const { clock } = this.#runs.host;
+    const controller = new AbortController();
+    const { signal } = controller;
+    const calls = new ActionCalls(this.#table, this.#leadership, signal, (called, error) => {
+      const failure = toFailure(`the action ${name} did not await its call of ${called}, which`, error);
+      this.#runs.faults.report(name, { frames: '', ...failure }, key);
+    });
+    let timer: Timer;
+    let unlisten: () => void;
+    return new Promise<Failure | null>((resolve, reject) => {
+      const timeOut = (detail: string): void => {
+        const message = `the action ${name} timed out after ${detail}`;
+        resolve({ reason: ServiceReason.timeLimit, message });
+        controller.abort(new SmaltiError('TIMEOUT', message));
+      };
+      timer = clock.setTimer(timeoutMs, () =>
+        timeOut(`${timeoutMs} ms: raise its timeoutMs if it needs longer`),
+      );
+      unlisten = onAbort([this.#leadership.signal], () => {
+        runDetached(() => controller.abort());
+        reject(signal.reason);
+      });
+      const start = async (): Promise<void> => {
+        try {
+          await run(inputCodec.decode(input), { id, attempt, signal, ...calls.functions });
+          resolve(null);
+        } catch (thrown) {
+          resolve(toFailure(`the action ${name}`, thrown));
+        }
+      };
+      const call = serviceCall(name, inputCodec.encode([id, attempt]), 0, '');
+      this.#runStart(call, start, timeOut);
+    }).finally(() => {
+      timer.cancel();
+      unlisten();
+      return calls.end();
+    });
+  }
+
+  /**
+   * Runs an action up to its first `await`. Each long start can move the leadership, so an action gets only the time limit of a command
+   * once it has been terminated, or its long starts add up to {@link ACTION_START_MS}.
+   */
+  #runStart(call: ServiceCall, start: () => Promise<void>, timeOut: (detail: string) => void): void {
+    const { clock, maxMs, watchdog } = this.#runs.host;
+    const sums = (watchdog && longStarts.get(watchdog)) ?? new Map<string, LongStarts>();
+    const [earlier, startedAt] = [sums.get(call.name), clock.now()];
+    const usedMs =
+      earlier !== undefined && startedAt - earlier.lastAt < LONG_START_MEMORY_MS ? earlier.totalMs : 0;
+    const isUsedUp = usedMs >= ACTION_START_MS || wasTerminated(watchdog, `the action ${call.name}`);
+    const limitMs = isUsedUp ? maxMs : Math.max(maxMs, ACTION_START_MS);
+    const isTerminated = 'reason' in this.#runs.runOnce('action', call, start, limitMs);
+    const ms = clock.now() - startedAt;
+    if (watchdog !== undefined && ms >= LONG_START_LIMITS * maxMs)
+      longStarts.set(watchdog, sums.set(call.name, { totalMs: usedMs + ms, lastAt: startedAt }));
+    if (isTerminated)
+      timeOut(
+        `running for ${limitMs} ms without an await: look for an endless loop, or move long work to a worker thread`,
+      );
+  }
+
+  async #send(...call: TaskCall): Promise<boolean> {
+    // A slow command parks its session, in which no claim and no result may wait.
+    const session = call[0] === '@fire' ? this.#freeSession() : 0;
+    return (await this.#leadership.execute(encodeTaskCall(...call), session)).result === true;
+  }
+
+  #read<T>(read: (tasks: Tasks, scope: HandlerScope) => T): T {
+    try {
+      const scope = this.#state.openScope();
+      return read(new Tasks(scope), scope);
+    } finally {
+      this.#runs.host.checkReads();
+    }
+  }
+}
