@@ -1,3 +1,6 @@
+// This file counts the commands, queries and actions of a service by name and outcome, for the metrics.
+// Undeclared names share one label, and so do the reasons with which handlers reject, so the number of labels
+// is bounded.
 import { RejectCommand, SmaltiError } from '@smalti/core';
 import { ServiceReason, type ServiceStats } from '@smalti/core/internal';
 import { type HandlerTable, HIDDEN_PREFIX } from '../declaration/handler-table.ts';

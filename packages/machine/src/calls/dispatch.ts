@@ -1,4 +1,6 @@
-// These functions decide which handler a call may reach, and with which input.
+// These functions decide which handler a call of a service may reach, and with which input. The node that
+// receives a call from a client records the caller in it, and refuses internal commands. The node that runs
+// the call looks up the handler, checks the input against its schema, and encodes the result.
 import { compareBytes, RejectCommand, SmaltiError } from '@smalti/core';
 import { type CallOrigin, type DefinedCall, ServiceReason } from '@smalti/core/internal';
 import { type CallKind, outcomeOf, parseInput } from '../declaration/call-input.ts';

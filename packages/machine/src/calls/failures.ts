@@ -1,3 +1,6 @@
+// This file converts whatever a handler throws into a `Failure`, which is plain data of a bounded size that
+// can be replicated and returned to the caller. It also reports bugs in handlers and failed tasks to the
+// node's logger, at a limited rate.
 import { type LogFields, RejectCommand, SmaltiError } from '@smalti/core';
 import { type InputIssue, type ServiceHost, ServiceReason } from '@smalti/core/internal';
 import { type CallKind, outcomeOf, SchemaPromiseError } from '../declaration/call-input.ts';

@@ -1,3 +1,6 @@
+// This file records what one run of a command's handler writes on the leader, so that the log can carry the
+// writes instead of the call. Only the last value of each key is kept. The call is rejected as soon as its
+// writes are too large for one log entry.
 import { RejectCommand } from '@smalti/core';
 import { ServiceReason } from '@smalti/core/internal';
 import { HandlerScope } from '../maps/machine-map.ts';
@@ -7,7 +10,7 @@ import { OwnRejection } from './failures.ts';
 
 const MAX_SHOWN_KEY_LENGTH = 100;
 
-/** Gives one run of a command access to the leader's fork, and records its cleared ranges and the last value of each written key. */
+/** Gives one run of a command access to the leader's fork, which is a temporary copy of the state. */
 export class WriteSet extends HandlerScope {
   /** The first rejection decides the outcome, even if the handler catches it. */
   rejection: RejectCommand | null = null;

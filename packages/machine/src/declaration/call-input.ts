@@ -1,5 +1,7 @@
-// A machine's schema runs in the caller, and in the node that receives a client's call. A service's schema runs just before its handler.
-// Neither runs on logged commands, so a stricter schema cannot stop a replay.
+// These functions validate the input of a call with the schema that its command or query declares. For
+// `defineMachine`, the schema runs in the caller, and in the node that receives a client's call. For a
+// service, it runs just before the handler. No schema runs on a logged command, so a stricter schema cannot
+// stop a replay.
 import { compareBytes, SmaltiError } from '@smalti/core';
 import { GIVEN_INPUT, type InputCheck } from '@smalti/core/internal';
 import { encodeText } from '../values/binary-string.ts';

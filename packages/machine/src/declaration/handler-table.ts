@@ -1,3 +1,6 @@
+// This file validates the declaration that a user passes to `defineMachine` or `defineService`, and converts
+// it into a table in which replicas look up handlers by name. An invalid declaration throws here, before any
+// replica exists.
 import { SmaltiError } from '@smalti/core';
 import { isOptionsObject, versionsOf } from '@smalti/core/internal';
 import type { InputSchema, MachineDeclaration } from './types.ts';

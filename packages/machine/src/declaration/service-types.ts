@@ -1,3 +1,5 @@
+// This file declares the types with which a user writes and calls a service: its declaration, the contexts of
+// its handlers, and its scheduled tasks.
 import type { Interval } from '@smalti/collections';
 import type {
   CallFunction,

@@ -1,3 +1,5 @@
+// This file declares the types with which a user writes a machine for `defineMachine`, and the types of the
+// resulting definition. Services share many of them.
 import type { Codec, Cursor, SnapshotStateMachine } from '@smalti/core';
 import type { MachineMap, ReadonlyMachineMap } from '../maps/machine-map.ts';
 

@@ -1,3 +1,5 @@
+// This file implements `defineMachine`, which turns a declaration of maps and handlers into a factory of
+// replicas, and the public helpers that go with it.
 import { encodeInput } from '../declaration/call-input.ts';
 import { createHandlerTable } from '../declaration/handler-table.ts';
 import type {

@@ -1,9 +1,11 @@
+// This file warns of the mistakes that a replica finds in a machine's definition while it runs, such as a
+// stored map that is no longer declared. Each warning is logged once. A warning never changes the outcome of
+// a handler, because replicas would then differ.
 import type { Logger, Snapshot, SnapshotItem } from '@smalti/core';
 import type { MachineDiagnostics } from '@smalti/core/internal';
 import { type HandlerTable, HIDDEN_PREFIX } from '../declaration/handler-table.ts';
 import { decodeText, fromCharCodes } from '../values/binary-string.ts';
 
-/** Reports the mistakes that one replica finds in its definition. */
 export class Diagnostics implements MachineDiagnostics {
   /** The name of the last command, if its handler failed. */
   failedCommand: string | null = null;

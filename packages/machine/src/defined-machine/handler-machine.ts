@@ -1,3 +1,6 @@
+// This file implements the state machine that `defineMachine` creates. Every replica runs the handler of each
+// logged command, so the outcome may depend only on the state and the log entry. If a handler rejects or
+// throws, its writes are undone. The state machine of a service extends this one.
 import {
   type ApplyContext,
   type CheckpointView,

@@ -1,3 +1,6 @@
+// This file encodes and decodes the commands and queries of a machine from `defineMachine`. Every replica
+// must run each logged command, so the codec throws for a command that this code should know, but has no
+// handler for.
 import { SmaltiError, withoutCopies } from '@smalti/core';
 import { INPUT_CHECK } from '@smalti/core/internal';
 import { createInputCheck, outcomeOf } from '../declaration/call-input.ts';

@@ -1,3 +1,6 @@
+// This file encodes a call of a service from its name and its encoded input, and defines the tags and flags
+// of that encoding. It needs no definition of the service, so that a client can import it without the
+// handlers or the store.
 import type { MachineQuery } from '../declaration/types.ts';
 import { writeBytes } from '../values/value-codec.ts';
 

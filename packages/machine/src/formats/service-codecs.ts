@@ -1,5 +1,7 @@
-// These encodings are stored in logs and archives, so they must never change. The decoders check only the structure: they look up no name
-// and decode no input, so a log can be replayed without its handlers.
+// This file encodes and decodes the commands and queries of a service. A command has one of three *forms*:
+// the call that travels to the leader, the writes that the leader logs after a success, or the rejection that
+// it logs after a failure. Logs and archives store these encodings, so they must never change. The decoders
+// look up no name and decode no input, so a log can be replayed without its handlers.
 import { type ByteWriter, DecodeError, withoutCopies } from '@smalti/core';
 import { INPUT_CHECK, SERVICE } from '@smalti/core/internal';
 import { type CallKind, createInputCheck } from '../declaration/call-input.ts';

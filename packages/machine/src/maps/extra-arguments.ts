@@ -1,3 +1,6 @@
+// This file detects an argument that a method does not take, such as the options in
+// `map.set(key, value, { ttlMs })`, which JavaScript would drop in silence. It supplies the words for the
+// resulting warning or error.
 import { isOptionsObject } from '@smalti/core/internal';
 
 /** The advice for each method that programs without a type check tend to call with an argument too many. */

@@ -1,3 +1,6 @@
+// This file decides which live queries must run again. It keeps the read set of each query, which is the key
+// ranges that its last run has read. When the replica applies a write to one of those ranges, the query is
+// marked as stale, and its subscriber is notified. All read sets share a memory budget.
 import { SmaltiError } from '@smalti/core';
 import type { ReadSetShare, TrackedQuery } from '@smalti/core/internal';
 import type { ServiceCall } from '../formats/service-codecs.ts';

@@ -1,3 +1,6 @@
+// This file queues the queries of a service, and runs them in groups under the time limit. Waiting does not
+// change what an ordinary query reads: it gets the state from the moment when it was queued. A live query,
+// which runs again whenever its data changes, gets the newest state.
 import { type Cursor, onAbort, SmaltiError, type Timer } from '@smalti/core';
 import { type Asker, abortedError, type QueryHooks, ServiceReason } from '@smalti/core/internal';
 import { requireCall } from '../calls/dispatch.ts';

@@ -1,3 +1,6 @@
+// This file implements an interval tree of key ranges, which may overlap. It holds the ranges that live
+// queries have read, so that a write finds the queries that it affects without checking every query.
+
 /** One range of a {@link RangeIndex}, which is also a node of its tree. `to` is exclusive. */
 export class IndexedRange<Owner> {
   readonly from: string;

@@ -1,3 +1,6 @@
+// This file records the keys and key ranges that one run of a live query reads, including keys that do not
+// exist. If the ranges take too much memory, they are merged into wider ones. The result may then cover keys
+// that were not read, but it never omits a key that was.
 import { PREFIX_END, type ReadRecorder } from '../maps/machine-map.ts';
 import { binaryToBytes, fromCharCodes } from '../values/binary-string.ts';
 

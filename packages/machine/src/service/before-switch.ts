@@ -1,4 +1,6 @@
-// Until a group has switched to logged writes, any member may still run `defineMachine`. So calls travel and are logged in its form.
+// These functions serve a group that is migrating from `defineMachine` to `defineService`. Until the group
+// switches to logging the writes of handlers, any member may still run the old definition. So a command is
+// sent and logged in the encoding of `defineMachine`, and every replica runs its handler.
 import { RejectCommand } from '@smalti/core';
 import { checkedInput, findOperation, pendingSchema } from '../calls/dispatch.ts';
 import { toError } from '../calls/failures.ts';

@@ -1,3 +1,7 @@
+// The leader uses this file to turn calls of commands into log entries. Each handler runs on a fork, which is
+// a temporary copy of the state, and sees the writes of the calls before it. The entry holds the handler's
+// writes and result, or its failure. The fork is then discarded, so a call takes effect only when its entry
+// is applied.
 import { type ApplyContext, ByteWriter } from '@smalti/core';
 import type { SessionKey } from '@smalti/core/client-session';
 import {
@@ -70,7 +74,7 @@ interface CommandRunnerDeps extends ControlDeps {
   readonly freeBytes: ServiceHost['freeBytes'];
 }
 
-/** Runs calls on the leader's fork of the state, and turns each into the command that is logged for it. */
+/** Runs the calls of one round, which Raft then appends to the log together. Each round needs a new runner. */
 export class CommandRunner implements Batch<Uint8Array> {
   readonly kind = 'command';
   readonly #deps: CommandRunnerDeps;

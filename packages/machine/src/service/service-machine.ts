@@ -1,3 +1,6 @@
+// This file implements the state machine of a service, and the hooks through which its node calls it. Every
+// replica applies the writes in the log and answers queries. Only the leader runs commands and scheduled
+// tasks. The state changes only when a committed entry is applied.
 import { warnOfMisleadingTiming } from '@smalti/collections/cron';
 import { type ApplyContext, RejectCommand, SmaltiError, type Snapshot } from '@smalti/core';
 import {
@@ -73,7 +76,6 @@ interface Attachment {
   readonly counts: CallCounts;
 }
 
-/** One replica of a service applies logged writes, answers queries, and runs commands while its node leads. */
 export class ServiceMachine extends HandlerMachine implements ServiceHooks {
   readonly #table: ServiceTable;
   readonly #liveReads = new LiveReads();

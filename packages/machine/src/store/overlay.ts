@@ -1,3 +1,6 @@
+// This file holds the changes of a paged state, most of whose data stays on disk. A *view* reads one
+// checkpoint on demand, and the *overlay* keeps the later writes and deletions in memory. A change in the
+// overlay takes precedence over the view's item with the same key.
 import type { CheckpointView } from '@smalti/core';
 import { CHECK_HEAP } from '@smalti/core/internal';
 import { OrderedTree, textOrder } from '@smalti/keyspace/tree';

@@ -1,3 +1,6 @@
+// This file implements the store of a machine with paging. It presents a checkpoint on disk (the *view*) and
+// the later changes in memory (the *overlay*) as one sorted map. When a snapshot has been stored as a new
+// checkpoint, the state switches to that checkpoint, and drops the changes that it contains from memory.
 import type { CheckpointView, Snapshot, SnapshotItem, SnapshotSpan } from '@smalti/core';
 import { binaryToBytes, fromCharCodes } from '../values/binary-string.ts';
 import { Overlay, type Piece } from './overlay.ts';

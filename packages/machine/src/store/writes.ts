@@ -1,3 +1,5 @@
+// This file defines the writes that a service logs for one command, and applies them to a store. Every
+// replica applies them in the same order: first the cleared ranges, and then the keys.
 import type { PagedState } from './paged-state.ts';
 import { ITEM_OVERHEAD_BYTES, memoryOf, type Store } from './store.ts';
 

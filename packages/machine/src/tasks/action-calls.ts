@@ -1,3 +1,6 @@
+// This file implements `commands` and `queries` in the context of an action, which is an asynchronous handler
+// that may have effects outside the state. An attempt of an action ends only when all its calls have settled.
+// The error of a call that the action has not awaited is reported instead of being lost.
 import { SmaltiError } from '@smalti/core';
 import type { ActionHandle, TaskRunnerHost } from '@smalti/core/internal';
 import { failedCalls } from '../calls/failures.ts';

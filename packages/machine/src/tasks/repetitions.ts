@@ -1,4 +1,7 @@
-// Each occurrence of a repetition becomes an ordinary task when it is due. No outcome of that task changes the repetition's row.
+// This file implements the option `repeat` of a service. A *repetition* is a command or an action that runs
+// on a schedule, and an *occurrence* is one time in that schedule. Each repetition has a row in the state,
+// which records its next occurrence. When that is due, it becomes an ordinary task. Whether the task succeeds
+// or fails, its outcome does not change the row.
 import {
   correctionText,
   missedText,

@@ -1,4 +1,7 @@
-// Tools use these functions on the rows of a service that is not running. Keys and values are the binary strings of the store.
+// These functions let the command line validate, summarize and hold the scheduled tasks of a service that is
+// not running, as in a dump or a backup. To *hold* the tasks is to keep all of them from starting. The
+// functions need no definition of the service, and take the keys and values of the store, which are binary
+// strings.
 import { parseTiming } from '@smalti/collections/cron';
 import { isOptionsObject } from '@smalti/core/internal';
 import { encodeWrites } from '../formats/service-codecs.ts';

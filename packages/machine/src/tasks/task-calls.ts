@@ -1,4 +1,6 @@
-// Handlers, members and the leader's task runner change tasks only through these calls, which run in the leader's rounds.
+// This file implements the operations on scheduled tasks: `schedule` and `cancel` for handlers, the
+// `scheduled` methods for members, and the built-in calls that those methods and the task runner send. Every
+// change runs on the leader as part of a command, and is logged like the writes of a handler.
 import { type ApplyContext, RejectCommand, SmaltiError } from '@smalti/core';
 import { checkOptions } from '@smalti/core/internal';
 import { OUTCOMES, outcomeOf } from '../calls/call-counts.ts';

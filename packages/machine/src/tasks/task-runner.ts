@@ -1,3 +1,7 @@
+// The leader uses this file to start the scheduled tasks that are due. To *fire* a task is to run its command
+// and delete the task in one log entry, so the command takes effect exactly once. To *claim* a task is to log
+// an attempt before it starts. An action has effects outside the state, so it starts only after its claim has
+// committed, and it is retried if it fails or its leader is lost.
 import { onAbort, RejectCommand, SmaltiError, type Timer } from '@smalti/core';
 import { runDetached, ServiceReason, type TaskRunnerHost, wasTerminated } from '@smalti/core/internal';
 import { type Failure, toFailure } from '../calls/failures.ts';

@@ -1,4 +1,6 @@
-// The keys and values of these hidden maps are stored in logs and checkpoints, so released nodes must be able to read them.
+// This file stores the scheduled tasks of a service. A task is a command or an action that must run at a
+// later time. Tasks are rows of maps that handlers cannot see, so they are replicated with the rest of the
+// state. Logs and checkpoints hold these rows, so released nodes must be able to read them.
 import type { ApplyContext } from '@smalti/core';
 import type { ServiceStats } from '@smalti/core/internal';
 import { OTHER_NAME } from '../calls/call-counts.ts';

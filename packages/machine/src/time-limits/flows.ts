@@ -1,3 +1,8 @@
+// This file orders the waiting calls of a service, so that slow calls cannot starve the others. As in fair
+// queuing for networks, a *flow* is the calls of one handler from one source, such as a caller or a
+// connection. Calls run in arrival order while their flow is quick. Flows whose last run was slow take turns,
+// and those that have blocked the event loop for a long time also wait until the node has recovered (see
+// `pauses.ts`).
 import { HIDDEN_PREFIX } from '../declaration/handler-table.ts';
 import type { ServiceCall } from '../formats/service-codecs.ts';
 

@@ -1,4 +1,6 @@
-// A binary string has one byte in each character. It is immutable, needs far less memory than a Uint8Array, and `<` compares its bytes.
+// These functions convert between bytes, text and binary strings. A binary string has one byte in each
+// character. The store keeps its keys and values in this form, which is immutable, needs far less memory than
+// a `Uint8Array`, and lets `<` compare the bytes.
 
 /** The number of characters that one call of `String.fromCharCode` receives, which must fit on the stack. */
 const CHUNK_LENGTH = 4096;

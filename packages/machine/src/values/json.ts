@@ -1,4 +1,6 @@
-// Dumps store this notation, so the meaning of a tag must never change.
+// These functions convert the values of a machine to JSON and back without loss. A value that JSON lacks,
+// such as a bigint, is written as a *tag*: an object with one key that starts with `$`. Dumps store this
+// notation, so the meaning of a tag must never change.
 import { binaryToBytes, fromCharCodes } from './binary-string.ts';
 import { MAX_VALUE_DEPTH, setOwn } from './value-codec.ts';
 

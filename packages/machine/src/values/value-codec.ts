@@ -1,3 +1,5 @@
+// This file encodes the plain JavaScript data of a machine as bytes: the values in its maps, and the inputs
+// and results of its calls.
 import { ByteReader, ByteWriter, type Codec, DecodeError, withoutCopies } from '@smalti/core';
 import { binaryToBytes, decodeText, encodeText, fromCharCodes } from './binary-string.ts';
 
