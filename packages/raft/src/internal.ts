@@ -3,6 +3,7 @@
 export { DEFAULT_ACTION_DRAIN_MS } from './api/defaults.ts';
 export { leadChangeOf } from './engine/log/records.ts';
 export { ancestryOf, drainActions, mayHaveProtocol1Member, readBriefStatus } from './group/group.ts';
+export { isCrowded, memoryShortageAdvice } from './members/crowding.ts';
 export {
   checkFactory,
   closeRefused,

@@ -75,7 +75,7 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorDescription>> = {
     about: 'calls',
     meaning: 'A voter has too little memory left for this write. The write was not applied.',
     advice:
-      'Delete keys, let workers drain the queues, or give all nodes more memory. The message names the node.',
+      'The message names the node, and says whether its data or its application takes the memory. Delete keys, let workers drain the queues, fix the leak, or give all nodes more memory.',
   },
   GROUP_CLOSED: {
     about: 'calls',

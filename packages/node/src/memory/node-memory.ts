@@ -2,6 +2,7 @@ import { backoffMs, type Clock, type Logger, type Timer } from '@smalti/core';
 import type { KvMachine } from '@smalti/keyspace';
 import type { Heap } from '@smalti/platform-node/internal';
 import type { FreeMemory, MemoryUse } from '@smalti/raft';
+import { isCrowded, memoryShortageAdvice } from '@smalti/raft/internal';
 import { type KvMemory, UNSHARED_FRACTION } from '../service/kv-memory.ts';
 import type { KvGroup } from '../service/node-service.ts';
 import type { Backlog } from './backlog.ts';
@@ -33,6 +34,11 @@ export interface NodeMemoryDeps {
   readonly heap: Heap;
   /** The state machine. Its `memory` counts both heap and off-heap bytes. */
   readonly state: Pick<KvMachine, 'memory' | 'writtenBytes' | 'gainedBytes' | 'allowHeap'>;
+  /**
+   * True if `state.memory` is the size of the whole state. It is not for a paged machine, or for one without
+   * an estimate.
+   */
+  readonly knowsStateSize?: boolean;
   readonly clock: Pick<Clock, 'now' | 'setTimer'>;
   readonly logger: Logger;
   /** `maxMemoryBytes`, or null if it is not set. */
@@ -239,9 +245,21 @@ export class NodeMemory implements KvMemory {
     if (memory >= this.#reportAboveBytes || memory <= this.#reportBelowBytes) this.#report();
   }
 
+  /**
+   * Returns the tightest use. If the group might ignore that one as crowded, a limit that the state has
+   * filled takes precedence.
+   */
+  #useToReport(): MemoryUse {
+    const { state, knowsStateSize } = this.#deps;
+    const size = knowsStateSize ? { state: Math.max(0, Math.round(state.memory)) } : {};
+    const uses = this.#usagePerLimit().map((use) => ({ ...use, ...size }));
+    const filled = uses.filter((use) => use.used >= use.limit && !isCrowded(use));
+    return tightestOf(filled.length > 0 ? filled : uses);
+  }
+
   #report(): void {
     this.#processMeter.measure();
-    const use = tightestOf(this.#usagePerLimit());
+    const use = this.#useToReport();
     const { memory } = this.#deps.state;
     const free = use.limit - use.used;
     const step = use.limit * REPORT_CHANGE_SHARE;
@@ -256,21 +274,21 @@ export class NodeMemory implements KvMemory {
     if (memory <= this.#stateBytesAtGc - step) this.#nextGcAt = 0;
   }
 
-  #warn({ used, limit }: MemoryUse): void {
+  #warn(use: MemoryUse): void {
     const { clock, logger } = this.#deps;
     if (clock.now() - this.#warnedAt < WARN_EVERY_MS) return;
     this.#warnedAt = clock.now();
     const backlog = this.#backlog();
-    const advice =
-      backlog === null
-        ? 'Delete keys'
-        : `The largest queues are ${backlog.largest}. In all, ${backlog.advice}`;
-    logger.warn(
-      `out of memory: if this node is a voter, the group refuses writes that grow the state. ${advice}, or ` +
-        'give the node more memory (a larger container, --max-old-space-size of Node.js, or ' +
-        `${this.#deps.limitName ?? '--max-memory'})`,
-      { usedMiB: Math.round(used / MIB), limitMiB: Math.round(limit / MIB) },
-    );
+    const effect = isCrowded(use)
+      ? 'this process may crash, and the group refuses writes that grow the state if it needs this node for a quorum'
+      : 'if this node is a voter, the group refuses writes that grow the state';
+    const advice = memoryShortageAdvice(use, backlog?.advice ?? 'delete keys');
+    const limits = `a larger container, --max-old-space-size of Node.js, or ${this.#deps.limitName ?? '--max-memory'}`;
+    const queues = backlog === null ? '' : `. The largest queues are ${backlog.largest}`;
+    logger.warn(`out of memory: ${effect}: ${advice} (${limits})${queues}`, {
+      usedMiB: Math.round(use.used / MIB),
+      limitMiB: Math.round(use.limit / MIB),
+    });
   }
 }
 

@@ -489,6 +489,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     const memory = new NodeMemory({
       heap,
       state: memoryView(machine),
+      knowsStateSize: !settings.paging && 'memory' in machine && typeof machine.memory === 'number',
       scanBacklog: isKeyspace(machine) ? () => findBacklog(machine) : undefined,
       clock,
       logger,

@@ -1,4 +1,5 @@
 import type { GroupStatus, MemoryUse } from '@smalti/raft';
+import { memoryShortageAdvice } from '@smalti/raft/internal';
 
 /** Limited callers, the holders of tickets, must leave this fraction of the memory limit to the others. */
 export const UNSHARED_FRACTION = 1 / 8;
@@ -9,8 +10,16 @@ export interface KvMemory {
   readonly use: MemoryUse;
   /** The voters that have reached their memory limit. While any voter is listed here, writes that need memory are refused. */
   readonly full: readonly string[];
-  /** The voter with the least free memory, its free bytes and its limit; null or absent if that is unknown. */
-  readonly tightest?: { readonly voter: string; readonly bytes: number; readonly limit: number } | null;
+  /**
+   * The voter with the least free memory, its free bytes, its limit and its report; null or absent if that is
+   * unknown.
+   */
+  readonly tightest?: {
+    readonly voter: string;
+    readonly bytes: number;
+    readonly limit: number;
+    readonly use?: MemoryUse;
+  } | null;
   /** The bytes of the reserve that single operations have used since a voter became full; 0 or absent otherwise. */
   readonly grownWhileFull?: number;
   /** The same including transactions: since a voter became full, and since the writes of ticket holders have been refused. */
@@ -21,11 +30,15 @@ export interface KvMemory {
   readonly backlogAdvice?: string | null;
 }
 
-type AdviceSource = Pick<KvMemory, 'full' | 'backlogAdvice'> | null | undefined;
+type AdviceSource = Pick<KvMemory, 'full' | 'tightest' | 'backlogAdvice'> | null | undefined;
 
-/** Returns what to do about a memory shortage. */
+/** Returns what takes the memory of the tightest voter, and what to do about the shortage. */
 export function memoryAdvice(memory: AdviceSource): string {
-  return `${memory?.backlogAdvice ?? 'delete keys, let workers drain the queues'}, or give the node more memory`;
+  const { full = [], tightest, backlogAdvice } = memory ?? {};
+  // If the full voters are known only through peers, the tightest voter is another one.
+  const use = full.length === 0 || full.includes(tightest?.voter ?? '') ? tightest?.use : undefined;
+  const advice = memoryShortageAdvice(use, backlogAdvice ?? 'delete keys, let workers drain the queues');
+  return use !== undefined && full.length > 1 ? `on ${tightest?.voter}, ${advice}` : advice;
 }
 
 /** Returns why writes that need memory are refused and what to do, or null if no voter is full. */

@@ -294,6 +294,30 @@ describe('the memory of a node', () => {
     expect(scan).toHaveBeenCalledOnce();
   });
 
+  describe('that knows the size of its state', () => {
+    beforeEach(() => {
+      const logger: Logger = { ...silentLogger, warn: (text) => warned.push(text) };
+      memory = new NodeMemory({ heap, state, clock, logger, limit: null, knowsStateSize: true });
+      memory.serve(group());
+      Object.assign(heap, { resident: 75_000, allocated: 75_000 });
+      state.memory = 10.4;
+      timer?.();
+    });
+
+    it('reports that size, and advises no deletes for a leak', () => {
+      expect(reported.at(-1)).toEqual({ used: 75_000, limit: 68_000, state: 10 });
+      expect(warned).toEqual([expect.stringContaining('look for a leak')]);
+      expect(warned[0]).not.toContain('delete');
+    });
+
+    it('reports a heap that the state has filled, although a leak outside the heap is larger', () => {
+      state.memory = 1_100;
+      heap.used = heap.lasting = 1_200;
+      onCollected();
+      expect(reported.at(-1)).toEqual({ used: 1_200, limit: 1_200, state: 1_100 });
+    });
+  });
+
   it('logs once a minute that memory is full, and nothing after it is closed', () => {
     state.memory = 2_000;
     for (now of [0, 30_000, 59_999, 60_000]) timer?.();
@@ -302,6 +326,14 @@ describe('the memory of a node', () => {
     memory.close();
     expect(timer).toBeNull();
   });
+});
+
+it('gives the sizes of a full voter, and not those of another voter', () => {
+  const use = { used: 200 * 2 ** 20, limit: 192 * 2 ** 20, state: 2 ** 20 };
+  const tightest = { voter: 'n2', bytes: use.limit - use.used, limit: use.limit, use };
+  expect(memoryTrouble({ full: ['n2'], tightest })).toMatch(/refused: the data takes 1.0 MiB and the rest/);
+  expect(memoryTrouble({ full: ['n1', 'n2'], tightest })).toContain('refused: on n2, the data takes');
+  expect(memoryTrouble({ full: ['n3'], tightest })).toContain('refused: delete keys');
 });
 
 it('a lasting divergence alarm does not hide a shortage of memory', () => {

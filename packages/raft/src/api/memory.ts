@@ -9,6 +9,13 @@ export interface MemoryUse {
    * it holds for checkpoints.
    */
   readonly limit: number;
+  /**
+   * The size of the replicated state. With it, the group can tell a large state from an application that
+   * fills its own memory, and need not refuse writes for a [crowded
+   * voter](docs/reference/memory.md#crowded-voters). Omit it if the size is unknown, or if the state is
+   * paged.
+   */
+  readonly state?: number;
 }
 
 /**
@@ -34,17 +41,20 @@ export interface GroupMemory {
    * Reports this node's memory use. Call it several times per second while the use changes; insignificant changes are not sent. Peers know
    * nothing about a node that does not report.
    *
-   * @throws SmaltiError `BAD_OPTION` unless `used` is an integer of at least 0, and `limit` an integer of at least 1.
+   * @throws SmaltiError `BAD_OPTION` unless `used` and `state` are integers of at least 0, and `limit` an
+   * integer of at least 1.
    */
   report(use: MemoryUse): void;
   /**
-   * The voters that have reached their memory limit, possibly including this node, as reported directly or through a connected peer. A full
-   * voter stays in the list for ten minutes after it disconnects, so that the state fits into its memory when it restarts.
+   * The voters that have reached their memory limit, possibly including this node, as reported directly or
+   * through a connected peer. A full voter stays in the list for ten minutes after it disconnects, so that
+   * the state fits into its memory when it restarts. A crowded voter is not listed while the other voters
+   * with free memory are a quorum.
    */
   readonly full: readonly PeerId[];
   /**
-   * The voter with the least free memory, or null if no voter has reported. The property returns the same object until that voter or its free
-   * bytes change.
+   * The voter with the least free memory, or null if no voter has reported. The property returns the same
+   * object until one of its figures changes.
    */
   readonly tightest?: FreeMemory | null;
 }
@@ -54,5 +64,11 @@ export interface FreeMemory {
   readonly voter: PeerId;
   /** The voter's memory limit minus its memory use, in bytes, as last reported. It is 0 or less if the voter is full. */
   readonly bytes: number;
+  /**
+   * The voter's memory limit. For a crowded voter that the group can do without, this limit and `bytes`
+   * concern only the state.
+   */
   readonly limit: number;
+  /** The voter's last report, if it includes the size of the state. */
+  readonly use?: MemoryUse;
 }

@@ -211,6 +211,6 @@ export interface MemberStatus {
    * idle group it may be too high by up to half the minimum election timeout.
    */
   readonly heardMs: number | null;
-  /** The member's memory, `used` and `limit` in bytes; null if it has not reported any. */
+  /** The member's memory, `used`, `limit` and possibly `state`, in bytes; null if it has not reported any. */
   readonly memory: MemoryUse | null;
 }

@@ -22,6 +22,7 @@ import type { Message } from '../engine/messages.ts';
 import type { Applier } from '../machine/applier.ts';
 import type { CommandSkipper } from '../machine/command-skipper.ts';
 import type { Watches } from '../machine/watches.ts';
+import type { CrowdingWatch } from '../members/crowding-watch.ts';
 import type { MemberMemory } from '../members/member-memory.ts';
 import type { MemberQuestions } from '../members/member-questions.ts';
 import type { MemberStalls } from '../members/member-stalls.ts';
@@ -108,6 +109,7 @@ export interface ReplicaComponents {
   readonly commitWatch: CommitWatch;
   readonly stallDetector: StallDetector;
   readonly stalls: MemberStalls;
+  readonly crowding: CrowdingWatch;
   /** Leader only: returns the members that keep a newer machine version from becoming active. */
   versionBlockers(): readonly MemberKey[];
   bonded(peer: MemberKey): void;

@@ -41,7 +41,7 @@ export class MessageRouter implements BondEvents {
       this.#group;
     const key = bonds.add(bond);
     generations.sendGenerations(bond);
-    memory.sendReport(bond);
+    memory.bonded(bond);
     this.#group.presences.bonded(bond, this.#group.hellos.isEphemeral(bond));
     this.#group.topics.bonded(bond);
     // This connection may replace an older one whose end is never reported.

@@ -28,6 +28,7 @@ import { recordInitialItems } from '../machine/machine-calls.ts';
 import { SkipsInLog } from '../machine/skips-in-log.ts';
 import { Ticker } from '../machine/ticker.ts';
 import { VersionRaiser } from '../machine/version-raiser.ts';
+import { CrowdingWatch } from '../members/crowding-watch.ts';
 import { MemberReports } from '../members/member-reports.ts';
 import { MemberStalls } from '../members/member-stalls.ts';
 import { MIN_FORMAT_2_PROTOCOL } from '../members/presences.ts';
@@ -59,6 +60,7 @@ export class Replica implements ReplicaComponents {
   readonly stallDetector: StallDetector;
   readonly commitWatch: CommitWatch;
   readonly stalls: MemberStalls;
+  readonly crowding: CrowdingWatch;
   readonly #group: GroupComponents;
   readonly #skipsInLog: SkipsInLog;
   readonly #reports: MemberReports;
@@ -110,6 +112,7 @@ export class Replica implements ReplicaComponents {
     );
     this.commitWatch = new CommitWatch(driver, progressSampleMs(timing), (text) => group.note('warn', text));
     this.stalls = new MemberStalls(group, driver, timing);
+    this.crowding = new CrowdingWatch(group, timing);
   }
 
   #onProgressSampled(): void {
@@ -440,6 +443,7 @@ export class Replica implements ReplicaComponents {
     this.#group.presences.setLogHasEpochs(this.ancestry.logHasEpochs);
     this.stallDetector.poll();
     this.stalls.poll();
+    this.crowding.poll();
   }
 
   versionBlockers(): readonly MemberKey[] {
@@ -517,6 +521,7 @@ export class Replica implements ReplicaComponents {
     this.#retry.close();
     this.stallDetector.close();
     this.stalls.close();
+    this.crowding.close();
     this.driver.close();
     this.applier.stop();
     this.#ticker.close();

@@ -127,7 +127,8 @@ function describeTrouble(group: GroupComponents, machineFailure: MachineFailureS
     checkpointWaitsFor === null
       ? (replica?.checkpoints?.compactionWatch.trouble ?? null)
       : `its log is not compacted: it waits for ${checkpointWaitsFor}`;
-  return cause ?? replica?.commitWatch.trouble ?? view.slowness ?? alarm ?? divergence ?? uncompacted;
+  const acute = cause ?? replica?.commitWatch.trouble ?? replica?.crowding.trouble ?? view.slowness;
+  return acute ?? alarm ?? divergence ?? uncompacted;
 }
 
 /** Describes what an uninitialized node is waiting for, when the node will not bootstrap a cluster itself. */

@@ -1,11 +1,13 @@
-import { type Bond, type MemberKey, type PeerId, SmaltiError } from '@smalti/core';
+import { type Bond, type Configuration, type MemberKey, type PeerId, SmaltiError } from '@smalti/core';
 import { memberId } from '@smalti/core/internal';
 import type { Memory } from '@smalti/wire';
 import type { FreeMemory, GroupMemory, MemoryUse } from '../api/memory.ts';
 import type { GroupContext } from '../context/context.ts';
-import { isVoter, votersOf } from '../engine/state/quorum.ts';
+import { hasQuorum, votersOf } from '../engine/state/quorum.ts';
 import { type Bonds, keyOfBond } from '../peers/bonds.ts';
 import type { PeerWire } from '../peers/peer-wire.ts';
+import { isCrowded, maxCrowdedStateBytes } from './crowding.ts';
+import type { Presences } from './presences.ts';
 
 /** The first group protocol version that has memory reports. */
 const MIN_MEMORY_PROTOCOL = 2;
@@ -18,35 +20,67 @@ const DISCONNECTED_REPORT_TTL_MS = 600_000;
 const CRITICAL_LIMIT_FACTOR = 10 / 9;
 /** A change in memory use that is smaller than this share of the limit is not reported to peers. */
 const MIN_CHANGE_SHARE = 1 / 64;
-
-const NO_MEMBERS: readonly PeerId[] = Object.freeze([]);
+/**
+ * Neither is a change in the state's size, unless it exceeds this share of that size, and this many bytes.
+ */
+const MIN_STATE_CHANGE_SHARE = 1 / 16;
+const MIN_STATE_CHANGE_BYTES = 256 * 1024;
 
 /** A peer's memory report. */
-interface PeerReport extends MemoryUse {
+interface PeerReport {
+  readonly use: MemoryUse;
   /** The voters that this peer knows to be at their memory limit. */
   readonly full: readonly string[];
-  /** When the peer disconnected, and this node's memory use at that time; null while the peer is connected. */
-  readonly disconnected: { readonly at: number; readonly used: number } | null;
+  /** Null while the peer is connected. */
+  readonly disconnected: {
+    readonly at: number;
+    /** The memory that the peer would have needed after a restart at that time. */
+    readonly neededBytes: number;
+    /** This node's report at that time. */
+    readonly ownUse: MemoryUse | null;
+  } | null;
 }
 
-/** Exchanges the members' memory reports over a group's peer connections. */
+/** What follows from the reports for one configuration. */
+interface Assessment {
+  readonly configuration: Configuration | null;
+  /** The crowded voters that the group can do without. The memory of their applications stops no write. */
+  readonly exempt: ReadonlySet<MemberKey>;
+  readonly overLimit: readonly MemberKey[];
+  readonly full: readonly PeerId[];
+  readonly tightest: FreeMemory | null;
+}
+
+interface MemoryContext extends Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'wake'> {
+  readonly presences: Pick<Presences, 'stateOf'>;
+}
+
+/**
+ * Exchanges the members' memory reports over a group's peer connections, and decides which voters limit the
+ * state's size.
+ */
 export class MemberMemory implements GroupMemory {
-  readonly #context: Pick<GroupContext, 'self' | 'platform' | 'consensus'>;
-  readonly #bonds: Pick<Bonds, 'entries'>;
+  readonly #context: MemoryContext;
+  readonly #bonds: Pick<Bonds, 'entries' | 'get'>;
   readonly #wire: Pick<PeerWire, 'sendControl'>;
   /** Frees the memory that this node does not need. */
   readonly #releaseMemory: () => void;
   readonly #peerReports = new Map<MemberKey, PeerReport>();
-  #ownUsage: MemoryUse | null = null;
+  #ownUse: MemoryUse | null = null;
   /** The last report that this node sent. */
   #lastSent: Omit<Memory, 'type'> | null = null;
-  /** False if no member can be at its memory limit. This is the fast path, because `full` is read for every command. */
-  #mayAnyBeFull = false;
-  tightest: FreeMemory | null = null;
+  /** It is cached, because `full` is read for every command. */
+  #lastAssessment: Assessment = {
+    configuration: null,
+    exempt: new Set(),
+    overLimit: [],
+    full: [],
+    tightest: null,
+  };
 
   constructor(
-    context: Pick<GroupContext, 'self' | 'platform' | 'consensus'>,
-    bonds: Pick<Bonds, 'entries'>,
+    context: MemoryContext,
+    bonds: Pick<Bonds, 'entries' | 'get'>,
     wire: Pick<PeerWire, 'sendControl'>,
     spare: () => void,
   ) {
@@ -57,27 +91,40 @@ export class MemberMemory implements GroupMemory {
   }
 
   get full(): readonly PeerId[] {
-    if (!this.#mayAnyBeFull) return NO_MEMBERS;
-    const { configuration } = this.#context.consensus;
-    const full = votersOf(configuration).filter((key) => this.#isFull(key) ?? this.#isReportedFull(key));
-    return full.map((key) => memberId(key));
+    return this.#assessment.full;
+  }
+
+  get tightest(): FreeMemory | null {
+    return this.#assessment.tightest;
+  }
+
+  /**
+   * The voters that have reached their limit, but are not in `full`, because they are crowded and the group
+   * can do without them.
+   */
+  get overLimit(): readonly MemberKey[] {
+    return this.#assessment.overLimit;
   }
 
   report(use: MemoryUse): void {
-    const { used, limit } = use ?? {};
-    if (!(Number.isSafeInteger(used) && used >= 0 && Number.isSafeInteger(limit) && limit >= 1)) {
+    const { used, limit, state } = use ?? {};
+    if (!(isByteCount(used) && isByteCount(limit) && limit >= 1)) {
       const text = `invalid memory report of ${used} bytes used and a limit of ${limit}: both must be integers, and the limit at least 1`;
       throw new SmaltiError('BAD_OPTION', text);
     }
-    this.#ownUsage = { used, limit };
+    if (state !== undefined && !isByteCount(state)) {
+      const text = `invalid memory report with a state of ${state} bytes: pass an integer of at least 0, or omit it`;
+      throw new SmaltiError('BAD_OPTION', text);
+    }
+    // On the wire, 0 means that the size is unknown.
+    this.#ownUse = { used, limit, ...(state !== undefined && { state: Math.max(1, state) }) };
     if (used >= limit * CRITICAL_LIMIT_FACTOR) this.#releaseMemory();
-    this.#onReportsChanged();
+    this.update();
   }
 
   /** Returns the reported memory use of a member or of this node, or null. */
   useOf(key: MemberKey): MemoryUse | null {
-    const use = key === this.#context.self ? this.#ownUsage : (this.#peerReports.get(key) ?? null);
-    return use === null ? null : { used: use.used, limit: use.limit };
+    return key === this.#context.self ? this.#ownUse : (this.#peerReports.get(key)?.use ?? null);
   }
 
   /** Returns true if a member or this node has reported reaching its memory limit. */
@@ -86,40 +133,54 @@ export class MemberMemory implements GroupMemory {
     return use !== null && use.used >= use.limit;
   }
 
-  /** Sends this node's report to a new peer. */
-  sendReport(bond: Bond): void {
-    if (this.#ownUsage !== null && !this.#send(bond, this.#buildReport(this.#ownUsage)))
-      this.#lastSent = null;
+  /**
+   * Returns true if a voter may take over from a crowded leader. One that reports no size may run release
+   * 0.7.0 or an older one, and would then refuse the writes of a service for the whole group.
+   */
+  maySucceed(key: MemberKey): boolean {
+    return this.useOf(key)?.state !== undefined && !this.#assessment.exempt.has(key) && this.#canCommit(key);
   }
 
-  receive(bond: Bond, { used, limit, full }: Memory): void {
-    this.#peerReports.set(keyOfBond(bond), { used, limit, full, disconnected: null });
-    this.#onReportsChanged();
+  /** Handles a new connection, and sends this node's report to the peer. */
+  bonded(bond: Bond): void {
+    if (this.#ownUse !== null && !this.#send(bond, this.#buildReport(this.#ownUse))) this.#lastSent = null;
+    this.#assess();
+  }
+
+  receive(bond: Bond, { used, limit, state, full }: Memory): void {
+    const use = { used, limit, ...(state ? { state } : {}) };
+    this.#peerReports.set(keyOfBond(bond), { use, full, disconnected: null });
+    this.update();
   }
 
   /** Handles the end of a peer's connection. */
   unbonded(key: MemberKey): void {
-    const report = this.#peerReports.get(key);
-    if (report === undefined) return;
-    // The disconnected peer's information about other members is now stale.
-    const gone = { at: this.#context.platform.clock.now(), used: this.#ownUsage?.used ?? 0 };
-    this.#peerReports.set(key, { ...report, full: [], disconnected: gone });
-    this.#onReportsChanged();
+    const use = this.useOf(key);
+    if (use !== null) {
+      // The memory of an application ends with its process, but the state must still fit after a restart.
+      const neededBytes = /* mark: leak-ends-with-process */ this.#isCrowded(key)
+        ? this.#stateBytes(key)
+        : use.used;
+      const disconnected = { at: this.#context.platform.clock.now(), neededBytes, ownUse: this.#ownUse };
+      // The disconnected peer's information about other members is now stale.
+      this.#peerReports.set(key, { use, full: [], disconnected });
+    }
+    this.update();
   }
 
-  #onReportsChanged(): void {
+  /**
+   * Assesses the reports again, and sends this node's report if it has changed. Also called when a member's
+   * stall begins or ends.
+   */
+  update(): void {
     const { clock } = this.#context.platform;
     for (const [key, { disconnected }] of this.#peerReports) {
       if (disconnected !== null && clock.now() - disconnected.at > DISCONNECTED_REPORT_TTL_MS)
         this.#peerReports.delete(key);
     }
-    const keys = [this.#context.self, ...this.#peerReports.keys()];
-    this.#mayAnyBeFull =
-      keys.some((key) => this.#isFull(key)) ||
-      [...this.#peerReports.values()].some(({ full }) => full.length > 0);
-    this.#updateLeastFreeVoter();
-    if (this.#ownUsage === null) return;
-    const report = this.#buildReport(this.#ownUsage);
+    this.#assess();
+    if (this.#ownUse === null) return;
+    const report = this.#buildReport(this.#ownUse);
     if (!this.#isWorthSending(report)) return;
     this.#lastSent = report;
     const sent = this.#bonds.entries().map(([, bond]) => this.#send(bond, report));
@@ -127,57 +188,139 @@ export class MemberMemory implements GroupMemory {
     if (sent.includes(false)) this.#lastSent = null;
   }
 
-  #buildReport({ used, limit }: MemoryUse): Omit<Memory, 'type'> {
-    const { configuration } = this.#context.consensus;
-    const isThere = (key: MemberKey): boolean => this.#peerReports.get(key)?.disconnected === null;
-    const full = [...this.#peerReports.keys()].filter(
-      (key) => isVoter(configuration, key) && isThere(key) && this.#isFull(key) === true,
+  #buildReport(use: MemoryUse): Omit<Memory, 'type'> {
+    const { exempt } = this.#assessment;
+    const full = votersOf(this.#context.consensus.configuration).filter(
+      (key) => this.#peerReports.get(key)?.disconnected === null && this.isAtLimit(key) && !exempt.has(key),
     );
-    return { used, limit, full };
+    return { ...use, full };
   }
 
-  #isWorthSending({ used, limit, full }: Omit<Memory, 'type'>): boolean {
+  #isWorthSending({ used, limit, state = 0, full }: Omit<Memory, 'type'>): boolean {
     const lastSent = this.#lastSent;
     if (lastSent === null || lastSent.limit !== limit || lastSent.used >= limit !== used >= limit)
       return true;
-    return Math.abs(lastSent.used - used) > limit * MIN_CHANGE_SHARE || lastSent.full.join() !== full.join();
+    const lastState = lastSent.state ?? 0;
+    return (
+      Math.abs(lastSent.used - used) > limit * MIN_CHANGE_SHARE ||
+      (lastState === 0) !== (state === 0) ||
+      Math.abs(lastState - state) > Math.max(state * MIN_STATE_CHANGE_SHARE, MIN_STATE_CHANGE_BYTES) ||
+      lastSent.full.join() !== full.join()
+    );
   }
 
   #send(bond: Bond, report: Omit<Memory, 'type'>): boolean {
     return bond.protocol < MIN_MEMORY_PROTOCOL || this.#wire.sendControl(bond, { type: 'memory', ...report });
   }
 
-  #updateLeastFreeVoter(): void {
-    let found: FreeMemory | null = null;
-    for (const key of votersOf(this.#context.consensus.configuration)) {
-      const bytes = this.#freeBytes(key);
-      if (bytes === null || (found !== null && found.bytes <= bytes)) continue;
-      found = { voter: memberId(key), bytes, limit: this.useOf(key)?.limit ?? 0 };
-    }
-    if (found?.voter !== this.tightest?.voter || found?.bytes !== this.tightest?.bytes) this.tightest = found;
+  get #assessment(): Assessment {
+    if (this.#lastAssessment.configuration !== this.#context.consensus.configuration) this.#assess();
+    return this.#lastAssessment;
   }
 
-  /** Returns null if the member has not reported to this node. */
-  #isFull(key: MemberKey): boolean | null {
-    const bytes = this.#freeBytes(key);
-    return bytes === null ? null : bytes <= 0;
+  #assess(): void {
+    const { configuration } = this.#context.consensus;
+    const previous = this.#lastAssessment;
+    const exempt = this.#chooseExempt(configuration);
+    const full: PeerId[] = [];
+    let tightest: FreeMemory | null = null;
+    for (const key of votersOf(configuration)) {
+      const free = this.#freeMemory(key, exempt.has(key));
+      if (free === null ? this.#isReportedFull(key) : free.bytes <= 0) full.push(memberId(key));
+      if (free !== null && (tightest === null || free.bytes < tightest.bytes)) tightest = free;
+    }
+    if (isSameFreeMemory(tightest, previous.tightest)) tightest = previous.tightest;
+    const overLimit = [...exempt].filter((key) => this.isAtLimit(key));
+    this.#lastAssessment = { configuration, exempt, overLimit, full: Object.freeze(full), tightest };
+    if (overLimit.length > previous.overLimit.length) this.#context.wake();
   }
 
   /**
-   * Returns a member's free memory. For a disconnected member, this node's memory growth since the disconnect is subtracted, because the
-   * member must apply the same entries when it returns.
+   * Exempts crowded voters, the fullest first, for as long as the remaining voters that can commit are a
+   * quorum.
    */
-  #freeBytes(key: MemberKey): number | null {
-    if (key === this.#context.self)
-      return this.#ownUsage === null ? null : this.#ownUsage.limit - this.#ownUsage.used;
-    const report = this.#peerReports.get(key);
-    if (report === undefined) return null;
-    const added = report.disconnected === null ? 0 : (this.#ownUsage?.used ?? 0) - report.disconnected.used;
-    return report.limit - report.used - Math.max(0, added);
+  #chooseExempt(configuration: Configuration): ReadonlySet<MemberKey> {
+    const exempt = new Set<MemberKey>();
+    const crowded = votersOf(configuration)
+      .filter((key) => this.#isCrowded(key))
+      .sort((a, b) => this.#freeBytes(a) - this.#freeBytes(b));
+    for (const candidate of crowded) {
+      const remains = (key: MemberKey): boolean =>
+        key !== candidate && !exempt.has(key) && this.#canCommit(key);
+      if (/* mark: quorum-has-room */ hasQuorum(configuration, remains)) exempt.add(candidate);
+    }
+    return exempt;
+  }
+
+  /** Returns true if the member is connected, is not stalled, and has free memory. */
+  #canCommit(key: MemberKey): boolean {
+    const { self, presences } = this.#context;
+    const isConnected = key === self || this.#bonds.get(key) !== undefined;
+    return isConnected && presences.stateOf(key).stalled !== true && this.#freeBytes(key) > 0;
+  }
+
+  #isCrowded(key: MemberKey): boolean {
+    const use = this.useOf(key);
+    if (use === null || this.#peerReports.get(key)?.disconnected != null) return false;
+    return /* mark: voter-is-crowded */ isCrowded(use, this.#stateBytes(key));
+  }
+
+  /**
+   * Returns the size of the state that a member must hold. Its own report is too low while it lags or loads a
+   * checkpoint, so the reports of this node and of the leader count too.
+   */
+  #stateBytes(key: MemberKey): number {
+    const { self, consensus } = this.#context;
+    return Math.max(...[key, self, consensus.leader ?? self].map((member) => this.useOf(member)?.state ?? 0));
+  }
+
+  /** Returns by how much a voter lets the state grow, or null if it has not reported to this node. */
+  #freeMemory(key: MemberKey, isExempt: boolean): FreeMemory | null {
+    const use = this.useOf(key);
+    if (use === null) return null;
+    // An exempt voter keeps a bound, or a burst could fill it before it has reported that it is no longer
+    // crowded.
+    const limit = isExempt ? maxCrowdedStateBytes(use) : use.limit;
+    const bytes = isExempt
+      ? /* mark: exempt-voter-bounds-state */ limit - this.#stateBytes(key)
+      : this.#freeBytes(key);
+    return { voter: memberId(key), bytes, limit, ...(use.state !== undefined && { use }) };
+  }
+
+  /**
+   * Returns a member's free memory, or infinity if it has not reported. For a disconnected member, this
+   * node's growth since the disconnect is subtracted, because the member must apply the same entries when it
+   * returns.
+   */
+  #freeBytes(key: MemberKey): number {
+    const use = this.useOf(key);
+    if (use === null) return Number.POSITIVE_INFINITY;
+    const disconnected = this.#peerReports.get(key)?.disconnected ?? null;
+    if (disconnected === null) return use.limit - use.used;
+    return use.limit - disconnected.neededBytes - Math.max(0, growthBytes(disconnected.ownUse, this.#ownUse));
   }
 
   /** Returns true if a connected peer reports that this member is at its memory limit. */
   #isReportedFull(key: MemberKey): boolean {
     return [...this.#peerReports.values()].some(({ full }) => full.includes(key));
   }
+}
+
+function isByteCount(bytes: number): boolean {
+  return Number.isSafeInteger(bytes) && bytes >= 0;
+}
+
+/**
+ * Returns the growth between two reports of one node. It is that of the state if possible, because a leak
+ * does not spread to other nodes.
+ */
+function growthBytes(before: MemoryUse | null, after: MemoryUse | null): number {
+  if (before?.state !== undefined && after?.state !== undefined) return after.state - before.state;
+  return (after?.used ?? 0) - (before?.used ?? 0);
+}
+
+function isSameFreeMemory(a: FreeMemory | null, b: FreeMemory | null): boolean {
+  return (
+    a?.voter === b?.voter && a?.bytes === b?.bytes && a?.limit === b?.limit && a?.use?.state === b?.use?.state
+  );
 }

@@ -9,6 +9,7 @@ import type { ElectionTiming } from '../engine/timing.ts';
 import type { GroupEvents } from '../status/events.ts';
 import type { Health } from '../status/health.ts';
 import { describeStall } from '../status/stall-detector.ts';
+import type { MemberMemory } from './member-memory.ts';
 import type { Presences } from './presences.ts';
 
 /** The pause between a stalled leader's transfers starts at the maximum election timeout, and doubles up to this multiple of it. */
@@ -17,6 +18,7 @@ const MAX_PAUSE_FACTOR = 30;
 /** The services that {@link MemberStalls} needs from its group. */
 interface StallContext extends Pick<GroupContext, 'self' | 'platform' | 'applied' | 'note' | 'wake'> {
   readonly presences: Pick<Presences, 'own' | 'stateOf' | 'announce'>;
+  readonly memory: Pick<MemberMemory, 'update'>;
   readonly events: Pick<GroupEvents, 'emit'>;
   readonly health: Pick<Health, 'isReadable'>;
 }
@@ -73,6 +75,7 @@ export class MemberStalls {
     if (stalled) this.#stalledMembers.add(member);
     else this.#stalledMembers.delete(member);
     this.#driver.step({ type: 'stall', member, stalled });
+    this.#context.memory.update();
     events.emit({ type: 'stall', member: memberId(member), stalled });
     this.#context.wake();
   }

@@ -88,7 +88,7 @@ it('calls that wait for a leader are retried as soon as a peer connects', () => 
     platform: { logger: { info: nothing } },
     generations: { sendGenerations: nothing },
     topics: { bonded: nothing },
-    memory: { sendReport: nothing },
+    memory: { bonded: nothing },
     membership: { bonded: nothing },
     events: { emit: nothing },
     ownCluster: { sendGenesisEntry: nothing, check: nothing },

@@ -8,11 +8,14 @@ import {
 } from '@smalti/core';
 import { memberId } from '@smalti/core/internal';
 import type { GroupMessage, Memory } from '@smalti/wire';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
+import type { MemoryUse } from '../../src/api/memory.ts';
 import { UNINITIALIZED_CONSENSUS } from '../../src/context/context.ts';
+import { memoryShortageAdvice } from '../../src/members/crowding.ts';
 import { MemberMemory } from '../../src/members/member-memory.ts';
 
 const MINUTE = 60_000;
+const MIB = 2 ** 20;
 const NAMES = ['n1', 'n2', 'n3', 'n4'] as const;
 type Name = (typeof NAMES)[number];
 
@@ -35,6 +38,8 @@ class Nodes {
   readonly sent: string[] = [];
   readonly stuck = new Set<string>();
   readonly spared: Name[] = [];
+  readonly stalled = new Set<MemberKey>();
+  readonly consensus = { ...UNINITIALIZED_CONSENSUS, configuration };
   readonly #cut = new Set<string>();
   readonly #memories = new Map<Name, MemberMemory>();
 
@@ -42,20 +47,19 @@ class Nodes {
     for (const name of NAMES) {
       const others = NAMES.filter((other) => other !== name);
       const bondTo = (to: Name): Bond => ({ peer: member(to), protocol }) as unknown as Bond;
+      const entries = (): [MemberKey, Bond][] =>
+        others.filter((to) => !this.#cut.has([name, to].sort().join())).map((to) => [keyOf(to), bondTo(to)]);
       this.#memories.set(
         name,
         new MemberMemory(
           {
             self: keyOf(name),
             platform: { clock: { now: () => this.now } } as never,
-            consensus: { ...UNINITIALIZED_CONSENSUS, configuration },
+            consensus: this.consensus,
+            presences: { stateOf: (key) => ({ stalled: this.stalled.has(key) }) as never },
+            wake() {},
           },
-          {
-            entries: () =>
-              others
-                .filter((to) => !this.#cut.has([name, to].sort().join()))
-                .map((to) => [keyOf(to), bondTo(to)]),
-          },
+          { entries, get: (key) => new Map(entries()).get(key) },
           {
             sendControl: (bond: Bond, body: GroupMessage) => {
               const to = bond.peer.id as string as Name;
@@ -89,8 +93,8 @@ class Nodes {
   join(a: Name, b: Name): void {
     this.#cut.delete([a, b].sort().join());
     const bond = (to: Name) => ({ peer: member(to), protocol: 2 }) as unknown as Bond;
-    this.of(a).sendReport(bond(b));
-    this.of(b).sendReport(bond(a));
+    this.of(a).bonded(bond(b));
+    this.of(b).bonded(bond(a));
   }
 }
 
@@ -104,6 +108,8 @@ it('requires whole numbers, and a limit of at least one byte', () => {
     { used: -1, limit: 1 },
     { used: 0.5, limit: 1 },
     { used: 0, limit: 1.5 },
+    { used: 0, limit: 1, state: -1 },
+    { used: 0, limit: 1, state: 0.5 },
   ])
     expect(() => memory.report(use)).toThrow(expect.objectContaining({ code: 'BAD_OPTION' }));
 });
@@ -189,4 +195,172 @@ it('sends nothing to a peer with an older protocol, and rejects invalid reports'
   ]) {
     expect(() => nodes.of('n1').report(use)).toThrow(expect.objectContaining({ code: 'BAD_OPTION' }));
   }
+});
+
+/** Returns a report from sizes in MiB. */
+const use = (state: number, rest: number, limit = 120): MemoryUse => ({
+  used: (state + rest) * MIB,
+  limit: limit * MIB,
+  state: state * MIB,
+});
+
+describe('a voter whose application takes its memory', () => {
+  /** All nodes hold 2 MiB of state, and n3 has a leak that exceeds its limit. */
+  function withLeak(): Nodes {
+    const nodes = new Nodes();
+    for (const name of NAMES) nodes.of(name).report(use(2, name === 'n3' ? 150 : 20));
+    return nodes;
+  }
+
+  it('stops no write, and is relayed to nobody as full', () => {
+    const nodes = withLeak();
+    expect(nodes.full).toEqual(all());
+    for (const name of NAMES) expect(nodes.of(name).overLimit).toEqual([keyOf('n3')]);
+    nodes.cut('n3', 'n4');
+    nodes.now += 11 * MINUTE;
+    nodes.of('n4').report(use(2, 20));
+    expect([nodes.of('n4').useOf(keyOf('n3')), nodes.of('n4').full]).toEqual([null, []]);
+  });
+
+  it('lets the state grow to a quarter of its use, and is full from there on', () => {
+    const nodes = withLeak();
+    expect(nodes.of('n1').tightest).toMatchObject({ voter: 'n3', bytes: 48 * MIB, limit: 50 * MIB });
+    nodes.of('n3').report(use(49, 150));
+    expect(nodes.full).toEqual(all());
+    nodes.of('n3').report(use(50, 150));
+    expect(nodes.of('n3').full).toEqual(['n3']);
+    nodes.of('n1').report(use(50, 20));
+    expect(nodes.of('n1').full).toEqual(['n3']);
+  });
+
+  it('is full if the state itself reaches the limit', () => {
+    const nodes = withLeak();
+    nodes.of('n3').report(use(32, 500, 32));
+    expect(nodes.full).toEqual(all('n3'));
+  });
+
+  it('is full if it reports no size, as release 0.7.0 and paged nodes do', () => {
+    const nodes = withLeak();
+    nodes.of('n3').report({ used: 152 * MIB, limit: 120 * MIB });
+    expect(nodes.full).toEqual(all('n3'));
+    nodes.of('n3').report(use(0, 152));
+    expect(nodes.full).toEqual(all());
+  });
+
+  it('is judged by its own report, even if a node of release 0.7.0 relays it as full', () => {
+    const nodes = withLeak();
+    const bond = { peer: member('n2'), protocol: 2 } as unknown as Bond;
+    nodes
+      .of('n1')
+      .receive(bond, { type: 'memory', used: 22 * MIB, limit: 120 * MIB, full: [keyOf('n3')] } as Memory);
+    expect(nodes.of('n1').full).toEqual([]);
+    expect([keyOf('n1'), keyOf('n2'), keyOf('n3')].map((key) => nodes.of('n3').maySucceed(key))).toEqual([
+      true,
+      true,
+      false,
+    ]);
+    expect(nodes.of('n1').maySucceed(keyOf('n2'))).toBe(false);
+  });
+
+  it("is not mistaken for a node that is still loading the leader's large state", () => {
+    const nodes = new Nodes();
+    Object.assign(nodes.consensus, { leader: keyOf('n1') });
+    for (const name of NAMES) nodes.of(name).report(name === 'n3' ? use(0, 125) : use(110, 20, 1_000));
+    expect(nodes.full).toEqual(all('n3'));
+    for (const name of NAMES) nodes.of(name).report(name === 'n3' ? use(0, 125) : use(1, 129, 1_000));
+    expect(nodes.full).toEqual(all());
+  });
+
+  it.each<[string, (nodes: Nodes) => void]>([
+    ['is disconnected', (nodes) => nodes.cut('n1', 'n2')],
+    ['is full', (nodes) => nodes.of('n2').report(use(2, 119))],
+    [
+      'is stalled',
+      (nodes) => {
+        nodes.stalled.add(keyOf('n2'));
+        nodes.of('n1').update();
+      },
+    ],
+    [
+      'is only a learner',
+      (nodes) => {
+        nodes.consensus.configuration = {
+          ...configuration,
+          voters: [member('n1'), member('n3')],
+          learners: [member('n2')],
+        };
+      },
+    ],
+    [
+      'is missing from one half of a joint configuration',
+      (nodes) => {
+        nodes.consensus.configuration = { ...configuration, outgoing: [member('n1'), member('n3')] };
+      },
+    ],
+  ])('is full if another member %s', (_, change) => {
+    const nodes = withLeak();
+    change(nodes);
+    expect(nodes.of('n1').full).toContain('n3');
+    expect(nodes.of('n1').overLimit).toEqual([]);
+  });
+
+  it('leaves a quorum under its real limits if all voters are crowded', () => {
+    const nodes = new Nodes();
+    for (const [name, rest] of [
+      ['n1', 100],
+      ['n2', 110],
+      ['n3', 115],
+    ] as const)
+      nodes.of(name).report(use(2, rest));
+    expect(nodes.of('n1').tightest).toMatchObject({ voter: 'n2', bytes: 8 * MIB, limit: 120 * MIB });
+  });
+
+  it('counts only with its state once it has disconnected', () => {
+    const nodes = withLeak();
+    nodes.cut('n1', 'n3');
+    nodes.of('n1').report(use(100, 20, 1_000));
+    expect(nodes.of('n1').full).toEqual([]);
+    nodes.of('n1').report(use(120, 20, 1_000));
+    expect(nodes.of('n1').full).toEqual(['n3']);
+  });
+
+  it('is not a healthy voter with a small state, which keeps its whole report when it disconnects', () => {
+    const nodes = new Nodes();
+    for (const name of NAMES) nodes.of(name).report(use(2, 20, name === 'n3' ? 120 : 1_000));
+    expect(nodes.of('n1').tightest).toMatchObject({ voter: 'n3', bytes: 98 * MIB, limit: 120 * MIB });
+    nodes.cut('n1', 'n3');
+    nodes.of('n1').report(use(100, 20, 1_000));
+    expect(nodes.of('n1').full).toEqual(['n3']);
+  });
+
+  it('does not charge its leak to a disconnected voter', () => {
+    const nodes = new Nodes();
+    for (const name of NAMES) nodes.of(name).report(use(2, 20, name === 'n3' ? 120 : 1_000));
+    nodes.cut('n1', 'n3');
+    nodes.of('n1').report(use(2, 400, 1_000));
+    expect(nodes.of('n1').full).toEqual([]);
+  });
+});
+
+it.each([
+  [
+    use(1, 150),
+    "1.0 MiB and the rest of the process 150 MiB, of a limit of 120 MiB; look for a leak in the node's application",
+  ],
+  [
+    use(1, 119),
+    "1.0 MiB and the rest of the process 119 MiB, of a limit of 120 MiB; look for a leak in the node's application",
+  ],
+  [
+    use(50, 130),
+    "50 MiB and the rest of the process 130 MiB, of a limit of 120 MiB; look for a leak in the node's application",
+  ],
+  [
+    use(50, 70),
+    "50 MiB and the rest of the process 70 MiB, of a limit of 120 MiB; look for a leak in the node's application, delete",
+  ],
+  [use(100, 20), '100 MiB and the rest of the process 20 MiB, of a limit of 120 MiB; delete'],
+  [use(0, 20), '0.0 MiB and the rest of the process 20 MiB, of a limit of 120 MiB; write less at once'],
+])('advises deleting only if that can help: %o', (report, text) => {
+  expect(memoryShortageAdvice(report, 'delete')).toBe(`the data takes ${text}, or give the node more memory`);
 });

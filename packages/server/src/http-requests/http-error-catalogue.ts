@@ -71,7 +71,7 @@ export const HTTP_ERROR_CATALOGUE: Readonly<Record<HttpErrorCode, HttpErrorDescr
   OUT_OF_MEMORY: {
     meaning: 'A voter is out of memory, so the state cannot grow.',
     advice:
-      'Delete keys, let workers drain the queues, or give all nodes more memory. The message names the node.',
+      'The message names the node, and says whether its data or its application takes the memory. Delete keys, let workers drain the queues, fix the leak, or give all nodes more memory.',
   },
   INTERNAL: { meaning: 'The server has a bug.', advice: 'The server logs the details.' },
 };

@@ -911,6 +911,9 @@ export namespace smalti {
                 /** Memory full. */
                 full: string[];
 
+                /** Memory state. */
+                state: number;
+
                 /**
                  * Creates a new Memory instance using the specified properties.
                  * @param [properties] Properties to set
@@ -951,6 +954,9 @@ export namespace smalti {
 
                     /** Memory full */
                     full?: (string[]|null);
+
+                    /** Memory state */
+                    state?: (number|null);
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

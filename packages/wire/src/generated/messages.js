@@ -1321,6 +1321,7 @@ export const smalti = $root.smalti = (() => {
                 Memory.prototype.used = 0;
                 Memory.prototype.limit = 0;
                 Memory.prototype.full = $util.emptyArray;
+                Memory.prototype.state = 0;
 
                 Memory.create = function(properties) {
                     return new Memory(properties);
@@ -1340,6 +1341,8 @@ export const smalti = $root.smalti = (() => {
                     if (message.full != null && message.full.length)
                         for (let i = 0; i < message.full.length; ++i)
                             writer.uint32(26).string(message.full[i]);
+                    if (message.state != null && $Object.hasOwnProperty.call(message, "state") && (typeof message.state === "object" ? message.state.low || message.state.high : message.state !== 0))
+                        writer.uint32(32).uint64(message.state);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -1397,6 +1400,15 @@ export const smalti = $root.smalti = (() => {
                                 if (!(message.full && message.full.length))
                                     message.full = [];
                                 message.full.push(reader.stringVerify());
+                                continue;
+                            }
+                        case 4: {
+                                if (wireType !== 0)
+                                    break;
+                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                                    message.state = value;
+                                else
+                                    delete message.state;
                                 continue;
                             }
                         }

@@ -319,6 +319,7 @@ export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: No
         used: raw.used,
         limit: raw.limit,
         full: raw.full as unknown as readonly MemberKey[],
+        state: raw.state || undefined,
       };
     }
     case 'question': {
@@ -543,6 +544,8 @@ export interface Memory {
    * not receive those reports directly.
    */
   readonly full: readonly MemberKey[];
+  /** The size of the sender's state, or 0 if it is unknown. Releases up to 0.7.0 neither send nor read it. */
+  readonly state?: number | undefined;
 }
 
 /** Since version 2: an application-level request. The group carries it without interpreting it. */

@@ -238,6 +238,8 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
       'core/delays',
       'raft/errors:MIN_RETRY_MS',
       'raft/events',
+      'raft/crowding',
+      'raft/crowding-watch',
       'raft/member-memory',
       'raft/member-questions',
       'raft/from-survivor',

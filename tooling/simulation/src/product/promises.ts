@@ -61,7 +61,7 @@ export const PROMISES = {
     subject: 'Availability',
     text: 'A connected majority of the voters commits writes, whatever happens to the other members.',
     conditions:
-      'Writes wait during an election, usually for less than two seconds. A member whose own link to the leader is cut is offline, even if it reaches a majority. Without a majority, writes and linearizable reads fail; stale reads still work. One voter whose [memory is full](memory.md) makes the group refuse writes that need more memory.',
+      'Writes wait during an election, usually for less than two seconds. A member whose own link to the leader is cut is offline, even if it reaches a majority. Without a majority, writes and linearizable reads fail; stale reads still work. One voter whose [memory is full](memory.md) makes the group refuse writes that need more memory, unless it is [crowded](memory.md#crowded-voters) by its own application and the other voters are a majority with free memory. A crowded voter can therefore run out of memory and crash, even without a leak.',
   },
   'members-recover': {
     subject: 'Availability',
