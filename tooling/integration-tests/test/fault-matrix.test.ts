@@ -13,6 +13,8 @@ import { MAX_FAILOVER_MS } from '../src/fault-matrix/slowness.ts';
 type Effect =
   /** They stay ready. */
   | 'none'
+  /** They stay ready, but the group refuses writes that need memory. */
+  | 'out of memory'
   | 'stalled'
   | 'offline'
   /** They cannot read their state, so they are stalled or offline, and turn their clients away. */
@@ -59,6 +61,11 @@ const MATRIX: readonly Row[] = [
   ['the link to the leader is cut', ['a follower'], ANY_PAGING, 'offline', /cannot connect to a peer/],
   ['the links are slow', WITH_PEERS, ANY_PAGING, 'none', null],
 
+  // A paged node reports no size of its state, so it is never crowded.
+  ['the application leaks', ['a follower'], ['unpaged'], 'none', /may crash, but the group keeps accepting/],
+  ['the application leaks', ['the leader'], ['unpaged'], 'none', /next leader because .* out of memory/],
+  ['the application leaks', ['all nodes', 'a sole voter'], ['unpaged'], 'out of memory', /look for a leak/],
+
   ...SLOW_HOSTS.map((fault): Row => [fault, ['all nodes', 'a sole voter'], ANY_PAGING, 'none', null]),
 ];
 
@@ -67,6 +74,7 @@ const DEFAULT_RUN_TESTS = [
   'the log hangs on the leader, unpaged',
   'the checkpoint store is full on a follower, paged',
   'the log fails its reads on a sole voter, unpaged',
+  'the application leaks on the leader, unpaged',
 ];
 
 /** A node is stalled after five seconds. A hand-over and the client's move follow. */
@@ -110,7 +118,7 @@ it.each(TESTS.filter(([title]) => THOROUGH || DEFAULT_RUN_TESTS.includes(title))
     );
     for (const { id, states, troubles, warnings } of affected) {
       const readiness = expect.soft(states, `the readiness of ${id}`);
-      if (effect === 'none') readiness.toEqual(['ready']);
+      if (effect === 'none' || effect === 'out of memory') readiness.toEqual(['ready']);
       else if (effect === 'unsteady') readiness.toContain('stalled');
       else if (effect === 'no state') readiness.not.toContain('ready');
       else if (effect === 'documented stop') readiness.toEqual(['STORAGE_FAILED']);
@@ -125,9 +133,16 @@ it.each(TESTS.filter(([title]) => THOROUGH || DEFAULT_RUN_TESTS.includes(title))
     }
     expect.soft(during.falselyStalled, 'healthy nodes that were reported as stalled').toEqual([]);
     const takeTurns = (effect === 'no state' || effect === 'unsteady') && victim === 'all nodes';
-    const keepsLeader = victim === 'a follower' || (!hasHealthyMajority && /slow|busy|hangs/.test(fault));
+    const keepsLeader =
+      victim === 'a follower' || (!hasHealthyMajority && /slow|busy|hangs|leaks/.test(fault));
     const maxElections = takeTurns ? MAX_TURNS : keepsLeader ? 0 : MAX_ELECTIONS;
     expect.soft(during.elections, 'elections').toBeLessThanOrEqual(maxElections);
+    if (fault === 'the application leaks')
+      expect.soft(during.victimLeads, 'a victim leads').toBe(!hasHealthyMajority);
+    if (effect === 'out of memory') {
+      expect.soft(during.ackedWrites, 'writes that were accepted').toBe(0);
+      expect.soft(during.hasLostLock, 'the lock was lost').toBe(false);
+    }
 
     if (hasHealthyMajority || effect === 'none') {
       expect.soft(during.bystanderOutageMs, "the bystander's longest outage").toBeLessThan(maxOutageMs);

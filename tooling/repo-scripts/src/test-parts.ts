@@ -22,6 +22,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   'feature-bugs': {
     bugs: [
       'archive',
+      'crowding',
       'defined-machine',
       'hand-written-machine',
       'deploys',

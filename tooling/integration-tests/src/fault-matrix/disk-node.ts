@@ -13,6 +13,7 @@ import type { SimNode } from '@smalti/simulator';
 import { openChunks } from '@smalti/storage-chunks';
 import { openWal } from '@smalti/storage-wal';
 import { type TestHosts, TestNode, type TestNodeConfig } from 'smalti/internal';
+import { SimHeap } from './sim-heap.ts';
 
 const NETWORK = 'faults';
 
@@ -26,6 +27,8 @@ export class DiskNode extends TestNode {
   readonly warnings: string[] = [];
   /** The error that has stopped the node, or null. */
   failure: SmaltiError | null = null;
+  /** Null unless {@link limitMemory} was called. */
+  heap: SimHeap | null = null;
   readonly #logger: Logger;
   #stores: Stores | null = null;
 
@@ -41,6 +44,13 @@ export class DiskNode extends TestNode {
       // Unlike a test cluster, these nodes keep the default delay of commits.
       settings: { ...config.settings, network: NETWORK, timing: {} },
     };
+  }
+
+  /** Gives the node a simulated heap of this size, from its next start on. */
+  limitMemory(heapBytes: number): SimHeap {
+    this.heap = new SimHeap(this, heapBytes);
+    this.config = { ...this.config, heap: this.heap };
+    return this.heap;
   }
 
   /**

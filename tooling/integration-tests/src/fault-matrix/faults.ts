@@ -30,6 +30,7 @@ export const FAULTS = {
   'the links are cut': cutPeerLinks,
   'the link to the leader is cut': (target) => cutPeerLinks({ ...target, peers: target.peers.slice(0, 1) }),
   'the links are slow': throttlePeerLinks,
+  'the application leaks': leak,
   'syncs are slow': slowHost(MAX_SYNC_MS, 0),
   'the event loop is busy': slowHost(0, MAX_TURN_MS),
   'syncs are slow and the event loop is busy': slowHost(MAX_SYNC_MS, MAX_TURN_MS),
@@ -81,6 +82,14 @@ function failDisk(store: StoreName, code: 'full' | 'io', kinds: readonly DiskOpe
       disk.clearFaults();
     };
   };
+}
+
+/** Fills four fifths of the heap, which is more than a node may use. */
+function leak({ victim: { id, heap }, hit }: Target): () => void {
+  if (heap === null) throw new Error(`${id} has no simulated heap`);
+  heap.setApplication({ heapBytes: 0.8 * heap.limit });
+  hit();
+  return () => heap.setApplication({});
 }
 
 /** Cuts the links to the peers. Clients still reach the victim. */

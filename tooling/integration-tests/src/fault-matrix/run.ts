@@ -15,6 +15,8 @@ const MAX_CHECKPOINT_BACKOFF_MS = 600_000;
 /** This is out of step with the load and with the nodes' timers. */
 const SAMPLE_EVERY_MS = 1_700;
 
+const HEAP_BYTES = 256 * 2 ** 20;
+
 const SMALL_LIMITS = {
   checkpoints: { everyBytes: 16_384, keepBytes: 0 },
 };
@@ -69,6 +71,7 @@ class FaultRun {
     // A node reads its log only for entries that have left the window in memory.
     const limits = { windowBytes: fault === 'the log fails its reads' ? 1 : 32_768 };
     this.#nodes = peers.map((id) => new DiskNode(id, hosts, { peers, options, settings: { limits } }));
+    if (fault === 'the application leaks') for (const node of this.#nodes) node.limitMemory(HEAP_BYTES);
     this.#victimClient = new LoadedClient('client', hosts, isPaged);
     this.#healthyClient = new LoadedClient('bystander', hosts, isPaged);
   }
@@ -143,6 +146,9 @@ class FaultRun {
       clientUsedVictim: [...clientNodes].some(isVictim),
       falselyStalled: [...reportedStalled].filter((id) => !isVictim(id)),
       elections: this.#highestTerm - firstTerm,
+      victimLeads: this.#runningNodes.some(({ id, status }) => isVictim(id) && status.role === 'leader'),
+      /** The number of writes that began after the onset of the fault, and have succeeded. */
+      ackedWrites: this.#ackedWrites.filter(({ startedAt }) => startedAt >= onsetAt).length,
       clientOutageMs: longestOutageMs(client, endAt),
       bystanderOutageMs: longestOutageMs(this.#healthyClient, endAt),
       longestWatchDelayMs: Math.max(...watchDelays),
