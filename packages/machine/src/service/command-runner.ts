@@ -234,7 +234,9 @@ export class CommandRunner implements Batch<Uint8Array> {
       scope.rollBack();
       needed = COPIES_IN_MEMORY * Math.max(0, netGrowth(this.#deps.fork, writes));
       if (needed > free) {
-        const text = `out of memory: the command ${name} needs ${needed} bytes, but ${Math.floor(free)} are free. Delete data, or give the nodes more memory`;
+        // The holder of a ticket may not know the nodes and their sizes.
+        const advice = flags & CallFlag.limited ? 'Try again later' : this.#host.memoryAdvice?.();
+        const text = `out of memory: the command ${name} needs ${needed} bytes, but ${Math.floor(free)} are free. ${advice ?? 'Delete data, or give the nodes more memory'}`;
         throw new OwnRejection(ServiceReason.outOfMemory, text);
       }
       applyWrites(this.#deps.fork, writes);

@@ -2,6 +2,7 @@ import { type AnyCheckedMachine, PluginMismatch } from '@smalti/core';
 import { isMarkedAsService, type ServiceHost, serviceOf, type TaskHooks } from '@smalti/core/internal';
 import { Handle, type HandlePort } from '../calls/handle.ts';
 import { prepareLimitMs } from '../engine/timing.ts';
+import { memoryShortageAdvice } from '../members/crowding.ts';
 import type { GroupComponents } from './components.ts';
 
 /** @throws PluginMismatch if the machine is a service whose handlers the leader could not run. */
@@ -36,6 +37,12 @@ export function createServiceHost(group: GroupComponents): ServiceHost {
     freeBytes() {
       const { full, tightest } = group.memory;
       return full.length > 0 ? 0 : Math.max(0, tightest?.bytes ?? Number.POSITIVE_INFINITY);
+    },
+    memoryAdvice() {
+      const { full, tightest } = group.memory;
+      // If the full voters are known only through peers, the tightest voter is another one.
+      if (tightest?.use === undefined || (full.length > 0 && !full.includes(tightest.voter))) return null;
+      return `On ${tightest.voter}, ${memoryShortageAdvice(tightest.use, 'delete data')}`;
     },
     checkReads: () => machine.checkReads(),
   };

@@ -184,8 +184,6 @@ export const SCENARIOS = {
     await cluster.sleep(5_000);
     const error = await cluster.write(cluster.first);
     assert.ok(isOutOfMemory(error), 'a write needs a full voter');
-    // The rejection of a service has a text of its own.
-    if (error.code === 'REJECTED') return;
     assert.match(error.message, /the data takes 0.0 MiB and the rest of the process 30 MiB.*look for a leak/);
     assert.doesNotMatch(error.message, /delete/i);
   }),
