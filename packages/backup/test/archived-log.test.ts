@@ -387,7 +387,7 @@ describe('a time, after the clock was set back', () => {
   it.each([
     ['selects the later entry if an outage', true, 15],
     ['is refused if the same term', false, [12, 13, 15]],
-  ])('%s gives back the lead of a clock that was ahead', async (_, hasOutage, expected) => {
+  ])('%s gives back the calendar offset of a clock that was ahead', async (_, hasOutage, expected) => {
     const replica = await replicaWithBackup();
     replica.restart(HOUR_MS);
     await replica.setClockBack(HOUR_MS);
@@ -398,7 +398,7 @@ describe('a time, after the clock was set back', () => {
     expect(await selected(replica, 11_500)).toEqual(expected);
   });
 
-  it('is refused if the entry that gives back the lead is damaged, so that its term is unknown', async () => {
+  it('is refused if the entry that gives back the calendar offset is damaged, so that its term is unknown', async () => {
     const archive = new MemoryArchive();
     const replica = await replicaWithBackup(archive);
     replica.restart(HOUR_MS);
@@ -457,14 +457,14 @@ describe('a time, after the clock was set back', () => {
     expect(await selected(replica, 9.5 * HOUR_MS)).toBe(26);
   });
 
-  it('is not refused because an outage gives back a part of the lead', async () => {
+  it('is not refused because an outage gives back a part of the calendar offset', async () => {
     const replica = await withClockSetBackTooFar();
     replica.restart();
     await replica.setClockBack(-HOUR_MS);
     expect(await selected(replica, HOUR_MS + 11_500)).toBe(17);
   });
 
-  it('is not refused because the lead decays, or long before a small step forward', async () => {
+  it('is not refused because the calendar offset decays, or long before a small step forward', async () => {
     const replica = await withClockSetBackTooFar();
     for (let i = 0; i < 8; i++) await replica.setClockBack(-250);
     expect(await selected(replica, HOUR_MS + 11_500)).toBe(17);
@@ -504,8 +504,8 @@ describe('a time, after the clock was set back', () => {
     expect(await selected(replica, 5_500)).toBe(7);
   });
 
-  /** Begins the archive with a lead of an hour. The commands 3 to 6 follow every `everyMs`. */
-  async function withInitialLead(everyMs: number, archive = new MemoryArchive()): Promise<Replica> {
+  /** Begins the archive with a calendar offset of an hour. The commands 3 to 6 follow every `everyMs`. */
+  async function withInitialOffset(everyMs: number, archive = new MemoryArchive()): Promise<Replica> {
     const replica = new Replica(archive);
     replica.leadMs = HOUR_MS;
     await replica.backUp();
@@ -514,29 +514,29 @@ describe('a time, after the clock was set back', () => {
   }
 
   it('is refused if the archive begins with a stale clock, until that has made up for its step', async () => {
-    const replica = await withInitialLead(HOUR_MS / 2);
+    const replica = await withInitialOffset(HOUR_MS / 2);
     expect(await selected(replica, -1_000)).toBe(3);
     await replica.setClockBack(-HOUR_MS);
     expect([await selected(replica, -1_000), await selected(replica, 1_000)]).toEqual([[1, 3], 4]);
   });
 
   it('is refused if only the correction of that clock passed it, but not afterwards', async () => {
-    const replica = await withInitialLead(1_000);
+    const replica = await withInitialOffset(1_000);
     await replica.setClockBack(-HOUR_MS);
     replica.write(2);
     expect([await selected(replica, 1_500), await selected(replica, 5_500)]).toEqual([[1, 6], 8]);
   });
 
   it('is refused if it lies in an outage after which that clock was corrected', async () => {
-    const replica = await withInitialLead(1_000);
+    const replica = await withInitialOffset(1_000);
     replica.restart(9 * HOUR_MS);
     await replica.setClockBack(-HOUR_MS);
     expect(await selected(replica, 1_500)).toEqual([1, 6]);
   });
 
-  it('is not refused because a checkpoint has lost the record with its lead', async () => {
+  it('is not refused because a checkpoint has lost the record with its calendar offset', async () => {
     const archive = new MemoryArchive();
-    const replica = await withInitialLead(1_000, archive);
+    const replica = await withInitialOffset(1_000, archive);
     const isRecord = (key: string) => key.includes('/histories-1/');
     const records = [...archive.objects].filter(([key]) => isRecord(key));
     await replica.backUp();
@@ -556,7 +556,7 @@ describe('a time, after the clock was set back', () => {
     expect(await selected(replica, HOUR_MS / 2)).toBe(13);
   });
 
-  it('is not refused because an estimated lead varies by milliseconds', async () => {
+  it('is not refused because an estimated calendar offset varies by milliseconds', async () => {
     const replica = await replicaWithBackup();
     for (const leadMs of [2, 0]) {
       replica.leadMs = leadMs;

@@ -60,7 +60,7 @@ it('only warns of a jump ahead that was corrected', async () => {
   expect(await leader.select(leader.date + MINUTE)).toBeNull();
 });
 
-it('trusts a corrected clock although an outage gives its lead back', async () => {
+it('trusts a corrected clock although an outage gives its calendar offset back', async () => {
   const first = await start();
   first.stepClock(-2 * HOUR);
   const { time, index } = writeAround(first);

@@ -20,8 +20,8 @@ const STORE_CLOCKS: readonly StoreClock[] = ['no', "the node's", 'its own'];
 class Group {
   /** How far the node's clock is ahead. */
   clockError = 0;
-  /** The lead of calendar time that the group has logged. */
-  lead = 0;
+  /** The calendar offset that the group has logged. */
+  offsetHours = 0;
   /** Whether every checkpoint fills a generation. */
   isBusy = true;
   readonly archive: MemoryArchive;
@@ -58,7 +58,7 @@ class Group {
         manifest: this.isBusy ? { ...manifest, bytes: 1 } : manifest,
         parts: toChunkSource(chunks),
         signal,
-        leadMs: this.lead * HOUR_MS,
+        leadMs: this.offsetHours * HOUR_MS,
       });
     }
   }
@@ -174,7 +174,7 @@ it.each([YEAR, -YEAR])(
 it("keeps backups by calendar time, although the leader's own clock is still wrong", async () => {
   const group = await groupOnDayFour('no');
   group.clockError = YEAR;
-  group.lead = YEAR;
+  group.offsetHours = YEAR;
   await group.run(DAY + 4);
   expect(await group.kept()).toEqual([70, 84, 94, 112]);
 });

@@ -49,7 +49,7 @@ const TIMING = { heartbeatMs: 100, electionMinMs: 3_000, electionMaxMs: 4_000, d
 const CHECKPOINT_OPTIONS = { everyBytes: 16_384, keepBytes: 0 };
 /**
  * From 0.4.0 on, the nodes' clocks are this far ahead at first, then half as far behind, and after the checkpoint right. So the checkpoint
- * and the log each have a lead of group time over calendar time.
+ * and the log each have a calendar offset.
  */
 const CLOCK_ERROR_MS = 20_000;
 /** This is far more than the error with which a node reads calendar time between two entries. */
@@ -105,13 +105,13 @@ async function makeData(
   await first.ready();
   const setClocks = async (offsetMs: number, leader: ClusterNode): Promise<void> => {
     if (!hasVersion5(release)) return;
-    const leadOf = async (): Promise<number> =>
+    const calendarOffsetOf = async (): Promise<number> =>
       JSON.parse((await http(leader.http, '/status')).body).clock.leadMs ?? 0;
-    const before = await leadOf();
+    const before = await calendarOffsetOf();
     clock.setOffset(offsetMs);
-    await until('the log has another lead', async () => {
+    await until('the log has another calendar offset', async () => {
       await withClient(leader, (client) => call(client, 'SET', 'clock offset', String(offsetMs)));
-      return Math.abs((await leadOf()) - before) > CLOCK_ERROR_MS / 4;
+      return Math.abs((await calendarOffsetOf()) - before) > CLOCK_ERROR_MS / 4;
     });
   };
   await setClocks(-CLOCK_ERROR_MS / 2, first);

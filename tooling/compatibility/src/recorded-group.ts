@@ -7,7 +7,7 @@ import { isAtLeast, type Release, recordedFile, recordedJson, unpack } from './r
 /** The group's admin token. */
 export const TOKEN = 'token-of-the-operator';
 
-/** The data is opened this long after it was written. Its lead of group time is gone by then. */
+/** The data is opened this long after it was written. Its calendar offset is gone by then. */
 export const DATA_AGE_MS = 3_600_000;
 
 const MIB = 1024 * 1024;

@@ -10,12 +10,15 @@ import { fromHex } from '../src/record-messages.ts';
 import { readFacts } from '../src/recorded-group.ts';
 import { hasVersion5, RELEASES, recordedFile, scratchFolder, unpack } from '../src/released.ts';
 
-/** The payload of a tick has a jump, and then the new and the previous lead if it changes calendar time. */
-const TICK_WITH_LEAD_BYTES = 24;
+/**
+ * The payload of a tick has a jump, and then the new and the previous calendar offset if it changes calendar
+ * time.
+ */
+const TICK_WITH_OFFSET_BYTES = 24;
 
 // The tests that open this data prove nothing about a format that the recording has missed.
 it.each(RELEASES.filter(hasVersion5))(
-  'the log after the checkpoint of $version has a split command, a lead, and every command of machine version 5',
+  'the log after the checkpoint of $version has a split command, a calendar offset, and every command of machine version 5',
   async (release) => {
     using scratch = scratchFolder();
     unpack(recordedFile(release, 'data.tar.gz'), scratch.path);
@@ -42,6 +45,6 @@ it.each(RELEASES.filter(hasVersion5))(
     const logged = commands.flatMap((command) => [command, ...('steps' in command ? command.steps : [])]);
     const added = operations.filter(({ since, number }) => since === 5 && !isQueryOpcode(number));
     expect(logged.map(({ op }) => op)).toEqual(expect.arrayContaining(added.map(({ op }) => op)));
-    expect(payloadsOf(EntryKind.tick).map(({ length }) => length)).toContain(TICK_WITH_LEAD_BYTES);
+    expect(payloadsOf(EntryKind.tick).map(({ length }) => length)).toContain(TICK_WITH_OFFSET_BYTES);
   },
 );

@@ -1,7 +1,7 @@
 /*
  * The objects under `v2/<cluster>/` that describe histories. Only an epoch has a meaningful body: its labels, as JSON.
  *
- *   epochs/<id>-<parent or 0>-<first>-<time>-<lead>-<previous lead>-<jump>
+ *   epochs/<id>-<parent or 0>-<first>-<time>-<offset>-<previous offset>-<jump>
  *   epochs/probe-<random>                    asks each running leader for its position
  *   epochs/probe-<random>-<epoch>-<index>    a leader's answer
  *   bridges/<epoch>-<index>-<root>           a checkpoint that the log of layout 1 names too

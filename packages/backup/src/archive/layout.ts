@@ -3,7 +3,7 @@
  *
  *   <generation>/packs/<id>       chunks, one after the other
  *               /indexes/<id>     the name and length of each chunk of that pack; <id> is the SHA-256 of the index
- *               /manifests/<log index>-<group time>-<root>-<checksum>-<epoch>-<lead>-<state size>
+ *               /manifests/<log index>-<group time>-<root>-<checksum>-<epoch>-<offset>-<state size>
  *
  * Layout 2 has these keys under `v2/<cluster>/checkpoints/`. Layout 1 has them under `v1/<cluster>/`, and they end with the checksum.
  * A generation is named by a 10-digit number and a random suffix. Its manifests refer only to its own packs.

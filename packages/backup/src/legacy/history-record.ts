@@ -1,7 +1,7 @@
 /*
  * A history record, under `log/<cluster>/histories-1/<index>-<hash>`. Numbers are varints, and names have 8 bytes.
  *
- *   the number of checkpoints; for each, in ascending order: its index, group time, lead, size and short name
+ *   the number of checkpoints; for each, in ascending order: its index, group time, calendar offset, size and short name
  *   then the name of each checkpoint or segment that belongs to another history
  */
 import { ByteWriter, type ClusterId, fromHex, type Hasher, toHex } from '@smalti/core';

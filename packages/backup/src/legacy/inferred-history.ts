@@ -28,7 +28,7 @@ export class InferredHistory implements HistoryPart {
   readonly #paths: readonly SegmentPath[];
   /** The names of the states that no other history has, in ascending order. */
   readonly #exclusiveStates: readonly string[];
-  readonly #clockLeads: ReadonlyMap<string, number>;
+  readonly #offsetsByCheckpoint: ReadonlyMap<string, number>;
 
   constructor(listing: ClusterListing, claims: Claim[], others: Claim[], lastIndex = Infinity) {
     const states = claims.flatMap(({ states }) => states).sort(byIndex);
@@ -46,9 +46,10 @@ export class InferredHistory implements HistoryPart {
       .sort((a, b) => a.first - b.first);
     this.#exclusiveStates = [...own].filter((name) => !others.some(({ names }) => names.has(name)));
     this.name = (this.#exclusiveStates[0] ?? states.at(-1)?.name ?? '').slice(0, 8);
-    // A root has the same lead in every history, and the record that has it may be part of another history than the checkpoint's path.
+    // A root has the same calendar offset in every history, and the record that has it may be part of another
+    // history than the checkpoint's path.
     const recorded = listing.records.flatMap(({ checkpoints }) => checkpoints);
-    this.#clockLeads = new Map(recorded.map(({ name, leadMs }) => [name, leadMs]));
+    this.#offsetsByCheckpoint = new Map(recorded.map(({ name, leadMs }) => [name, leadMs]));
   }
 
   /** Returns true if `name` selects this history. A name stays valid while the cluster goes on writing. */
@@ -76,7 +77,7 @@ export class InferredHistory implements HistoryPart {
   pointOf(checkpoint: ArchivedCheckpoint): LogPoint {
     return {
       index: checkpoint.index,
-      time: checkpoint.time - (this.#clockLeads.get(shortName(checkpoint)) ?? 0),
+      time: checkpoint.time - (this.#offsetsByCheckpoint.get(shortName(checkpoint)) ?? 0),
     };
   }
 

@@ -16,7 +16,7 @@ const MAX_UNSEEN_ERROR_MS = 86_400_000;
 /** A tick's payload begins with the jump of group time that it logs. */
 const TIME_JUMP_FIELD_BYTES = 8;
 
-/** A position in a log with its group time, and the lead of group time over calendar time. */
+/** A position in a log with its group time, and the calendar offset. */
 export interface DatedPoint extends LogPoint {
   readonly leadMs: number;
 }
@@ -43,7 +43,7 @@ interface TimeCrossing {
 interface StalePeriod {
   /** The last point before the clock was set back. */
   readonly start: number;
-  /** The first point at which the lead of that step has been given back. */
+  /** The first point at which the calendar offset of that step has been given back. */
   readonly end: number;
 }
 
@@ -107,7 +107,7 @@ export class Timeline {
     const passes: TimeCrossing[] = [];
     for (const [at, point] of this.#points.entries()) {
       const next = this.#points[at + 1];
-      // Before the clock was set back, it ran on with the old lead.
+      // Before the clock was set back, it ran on with the old calendar offset.
       const end = next === undefined ? Infinity : next.time - Math.min(point.leadMs, next.leadMs);
       if ((dateOf(point) <= time && time < end) || /* mark: repeats-in-gap */ this.#mayRepeatInGap(at, time))
         passes.push(await this.#findTimeCrossing(at, time));
@@ -154,7 +154,8 @@ export class Timeline {
     const { stamp = point.time } = entries[after.index - 1 - segment.first] ?? {};
     const before = { index: after.index - 1, time: stamp - point.leadMs };
     const jumpMs = loggedJumpOf(after);
-    // A new term begins with an empty entry, and may follow an outage. Only an estimated lead changes without a tick.
+    // A new term begins with an empty entry, and may follow an outage. Only an estimated calendar offset
+    // changes without a tick.
     const hasJumped =
       after.kind === EntryKind.tick
         ? jumpMs > 0
@@ -172,8 +173,9 @@ export class Timeline {
   }
 
   /**
-   * Returns true if the clock may be stale in `pass`. It is not if it jumped over the time in the `previous` pass, was set back in the same
-   * term, and has then shown the time: that clock was ahead, and a later outage gives its lead back.
+   * Returns true if the clock may be stale in `pass`. It is not if it jumped over the time in the `previous`
+   * pass, was set back in the same term, and has then shown the time: that clock was ahead, and a later
+   * outage gives its calendar offset back.
    */
   async #mayClockBeStale(
     pass: TimeCrossing,
@@ -188,8 +190,9 @@ export class Timeline {
   }
 
   /**
-   * Returns true if `pass` may lie in a stale period that began before the archive. The first point's lead counts as the step back. Only a
-   * segment shows that it is given back, because a checkpoint whose record is lost has no lead.
+   * Returns true if `pass` may lie in a stale period that began before the archive. The first point's
+   * calendar offset counts as the step back. Only a segment shows that it is given back, because a checkpoint
+   * whose record is lost has no offset.
    */
   #mayBeginStale({ at, isShown }: TimeCrossing, time: number): boolean {
     const [first, point] = [this.#pointAt(0), this.#pointAt(at)];
@@ -233,17 +236,18 @@ export class Timeline {
   }
 
   /**
-   * Returns the period around `pass` that begins with a step back, and ends when that lead is given back, as when the clock is set forward
-   * again. Returns null if there is none, or if the clock has made up for the step by `time`.
+   * Returns the period around `pass` that begins with a step back, and ends when that calendar offset is
+   * given back, as when the clock is set forward again. Returns null if there is none, or if the clock has
+   * made up for the step by `time`.
    */
   #findStalePeriod({ at, isShown }: TimeCrossing, time: number): StalePeriod | null {
     const [point, later] = [this.#pointAt(at), this.#points.slice(at + 1)];
-    const minLeadMs = later.reduce((min, { leadMs }) => Math.min(min, leadMs), Infinity);
+    const minOffsetMs = later.reduce((min, { leadMs }) => Math.min(min, leadMs), Infinity);
     for (let start = at - 1; start >= 0; start--) {
       const [before, after] = [this.#pointAt(start), this.#pointAt(start + 1)];
       const stepMs = after.leadMs - before.leadMs;
       const correctedMs = after.leadMs - CORRECTED_SHARE * stepMs;
-      if (stepMs < CLOCK_TOLERANCE_MS || point.leadMs <= correctedMs || minLeadMs > correctedMs) continue;
+      if (stepMs < CLOCK_TOLERANCE_MS || point.leadMs <= correctedMs || minOffsetMs > correctedMs) continue;
       const end = at + 1 + later.findIndex(({ leadMs }) => leadMs <= correctedMs);
       const reached = after.time - before.leadMs;
       if (isShown ? time < reached : end === at + 1 || dateOf(point) < reached) return { start, end };

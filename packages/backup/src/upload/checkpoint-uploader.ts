@@ -94,7 +94,7 @@ export interface Upload {
 type KeyedRoot = CheckpointRoot & Pick<RecordedHistory, 'keyFields'>;
 
 type ResolvedUpload = Upload &
-  Required<Pick<Upload, 'pace' | 'leadMs'>> & { readonly checkpointLeadMs: number };
+  Required<Pick<Upload, 'pace' | 'leadMs'>> & { readonly checkpointOffsetMs: number };
 
 /**
  * Uploads checkpoints in either [archive layout](docs/reference/backups.md#layouts), one at a time, and applies the retention policy.
@@ -202,8 +202,8 @@ export class CheckpointUploader {
       const { manifest, parts: chunks, leadMs = 0, leadAt, pace = async () => {} } = given;
       const [bytes] = await readAll(chunks, [manifest.root]);
       const root = openRoot(manifest.root, bytes as Uint8Array, this.#client.ports.hasher);
-      const checkpointLeadMs = (await leadAt?.({ index: root.anchor.index, time: root.time })) ?? leadMs;
-      return await this.#upload(root, { ...given, pace, leadMs, checkpointLeadMs, signal });
+      const checkpointOffsetMs = (await leadAt?.({ index: root.anchor.index, time: root.time })) ?? leadMs;
+      return await this.#upload(root, { ...given, pace, leadMs, checkpointOffsetMs, signal });
     } finally {
       unsubscribe();
       finished.abort();
@@ -287,14 +287,14 @@ export class CheckpointUploader {
 
   async #listHistory(
     root: CheckpointRoot,
-    { manifest, checkpointLeadMs, evidence, signal }: ResolvedUpload,
+    { manifest, checkpointOffsetMs, evidence, signal }: ResolvedUpload,
   ): Promise<RecordedHistory> {
     const pending = {
       cluster: root.cluster,
       index: root.anchor.index,
       time: root.time,
       root: manifest.root,
-      leadMs: checkpointLeadMs,
+      leadMs: checkpointOffsetMs,
       stateBytes: manifest.bytes,
       evidence,
     };

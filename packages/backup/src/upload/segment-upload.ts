@@ -13,10 +13,10 @@ export interface LogSource {
   /** Returns the agreed checkpoints on this node, oldest first. */
   checkpoints(): readonly Manifest[];
   /**
-   * Provides the calendar time of consecutive entries. It returns the *lead* at the first entry, which is how far group time was ahead of
-   * calendar time, in milliseconds. It also returns as `count` how many entries, from the first on, have that same lead. `count` is at least
-   * 1.
-   * @param previousMs the lead at the previous entry, if that is archived.
+   * Provides the calendar time of consecutive entries. It returns the *calendar offset* at the first entry,
+   * which is how far group time was ahead of calendar time, in milliseconds. It also returns as `count` how
+   * many entries, from the first on, have that same offset. `count` is at least 1.
+   * @param previousMs the offset at the previous entry, if that is archived.
    */
   date(
     entries: readonly Entry[],

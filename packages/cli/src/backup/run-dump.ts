@@ -18,7 +18,7 @@ import { type Destination, openDestination, refuseOverwriting, type Stdout } fro
 import { download } from './run-backup.ts';
 import { checkMachine } from './run-restore.ts';
 
-/** A node has this long to report the calendar's lead, which a dump can do without. */
+/** A node has this long to report the calendar offset, which a dump can do without. */
 const STATUS_TIMEOUT_MS = 5_000;
 
 interface DumpJob {
@@ -29,7 +29,7 @@ interface DumpJob {
 
 interface DumpSource extends StoredState {
   readonly location: string;
-  /** Returns the calendar's lead, given the group time after the last entry. */
+  /** Returns the calendar offset, given the group time after the last entry. */
   leadAt(time: number): number | null;
 }
 

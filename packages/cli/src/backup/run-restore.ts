@@ -31,7 +31,7 @@ import { type ProgressCallback, withProgress } from '../terminal/progress.ts';
 import { ArchiveSource, signal } from './archive-source.ts';
 import { checkHoldFlag, inspectTasks, showTasks } from './restored-tasks.ts';
 
-/** A smaller lead of the old cluster's time is gone before the new cluster has started. */
+/** A smaller calendar offset of the old cluster's time is gone before the new cluster has started. */
 const CLOCK_TOLERANCE_MS = 1_000;
 
 /** A node under construction, and its initial checkpoint. */
@@ -42,7 +42,7 @@ interface RestoredNode extends Target {
   readonly checkpoint: Founding;
   /** The state in an archive; null for a file. */
   readonly point: RestorePoint | null;
-  /** The calendar's lead in the header of a dump. */
+  /** The calendar offset in the header of a dump. */
   readonly leadMs?: number | null;
 }
 

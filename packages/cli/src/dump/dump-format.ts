@@ -17,7 +17,7 @@ export interface DumpHeader {
   readonly index: number;
   /** Group time. */
   readonly time: number;
-  /** The lead of group time over calendar time, or null if the source does not store it. */
+  /** The calendar offset, or null if the source does not store it. */
   readonly leadMs: number | null;
 }
 

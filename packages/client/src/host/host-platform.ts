@@ -34,7 +34,7 @@ const TIMER_STEP_MS = 1_000;
 export class SleepAwareClock implements Clock {
   readonly #host: HostTime;
   #sleptMs = 0;
-  #wallLeadMs = Number.POSITIVE_INFINITY;
+  #wallOffsetMs = Number.POSITIVE_INFINITY;
 
   constructor(host: HostTime) {
     this.#host = host;
@@ -44,9 +44,9 @@ export class SleepAwareClock implements Clock {
     const monotonic = this.#host.performance.now();
     // A fake calendar jumps, also when the real one returns, although the host has not slept.
     if (isFake(this.#host.Date)) return monotonic + this.#sleptMs;
-    const lead = this.wallNow() - monotonic;
-    if (lead - this.#wallLeadMs > MIN_HOST_SLEEP_MS) this.#sleptMs += lead - this.#wallLeadMs;
-    this.#wallLeadMs = lead;
+    const offsetMs = this.wallNow() - monotonic;
+    if (offsetMs - this.#wallOffsetMs > MIN_HOST_SLEEP_MS) this.#sleptMs += offsetMs - this.#wallOffsetMs;
+    this.#wallOffsetMs = offsetMs;
     return monotonic + /* mark: slept-time */ this.#sleptMs;
   }
 

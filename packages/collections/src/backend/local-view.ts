@@ -66,7 +66,7 @@ export function observedKeys(query: KvQuery): readonly string[] {
   if (query.op === 'schedule') return [queueKey('schedule', query.name), CALENDAR_KEY];
   if (!('name' in query)) return [];
   const keys = (QUEUE_PARTS_BY_QUERY[query.op] ?? []).map((part) => queueKey(part, query.name));
-  // A job that was put for a date is due earlier when the lead of group time shrinks.
+  // A job that was put for a date is due earlier when the calendar offset shrinks.
   return query.op === 'jobs' ? [...keys, CALENDAR_KEY] : keys;
 }
 

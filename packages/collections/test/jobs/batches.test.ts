@@ -471,11 +471,11 @@ describe('a deadline for starting', () => {
 
   scenario('follows the calendar if it is a date', async ({ harness, parts, take }) => {
     harness.jump(1.8e12);
-    harness.setLead(7_200_000);
+    harness.setCalendarOffset(7_200_000);
     const startBy = new Date(harness.time - 7_200_000 + 60_000);
     const { id } = await parts.put('a', { startBy });
     expect((await parts.status(id))?.startBy).toEqual(startBy);
-    harness.setLead(0);
+    harness.setCalendarOffset(0);
     expect([await take(), await parts.dead.size()]).toEqual([undefined, 1]);
   });
 });

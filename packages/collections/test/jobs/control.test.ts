@@ -37,7 +37,7 @@ describe('runAt', () => {
   it('is a date of the calendar, in each form, and a past date is now', async () => {
     const { sim, harness, queue } = group();
     harness.jump(1.8e12);
-    harness.setLead(7_200_000);
+    harness.setCalendarOffset(7_200_000);
     const date = new Date(harness.time - 7_200_000 + 60_000);
     for (const runAt of [date, date.getTime(), String(date.getTime()), date.toISOString()]) {
       const { id } = await sim.complete(queue.put('later', { runAt }));

@@ -178,7 +178,7 @@ describe('a deadline that passes before its job is due', () => {
     ['nor a short delay', (at) => ({ delayMs: MINUTE, startBy: at(2) }), /^$/],
   ])('is logged by every kind of put, in calendar time, with %s', async (_, optionsAt, warning) => {
     const { sim, harness, a, b, c } = threeProcesses();
-    harness.setLead(5 * MINUTE);
+    harness.setCalendarOffset(5 * MINUTE);
     await sim.complete(Promise.all([a, b, c].map(({ collections }) => collections.cell('c').set(1))));
     const options = optionsAt((count) => new Date(harness.time + (count - 5) * MINUTE));
     await sim.complete(a.collections.queue('q').put(1, options));

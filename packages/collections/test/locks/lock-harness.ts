@@ -70,7 +70,7 @@ export class LockHarness {
   }
 
   /** Logs how far group time is ahead of calendar time, as a leader does when the wall clocks have been set back. */
-  setLead(ms: number): void {
+  setCalendarOffset(ms: number): void {
     this.machine.setCalendarLead(ms, { time: this.time, version: this.version });
     this.machine.tick({ time: this.time, version: this.version });
   }

@@ -15,7 +15,7 @@ export interface Epoch {
   readonly time: number;
   /** How far group time is ahead of calendar time at the first entry. */
   readonly leadMs: number;
-  /** The lead at the entry before `first`. */
+  /** The calendar offset at the entry before `first`. */
   readonly previousLeadMs: number;
   /** How far group time jumped just before the first entry. */
   readonly jumpMs: number;
@@ -33,7 +33,9 @@ export interface ClusterOrigin {
   readonly history: string | null;
 }
 
-/** An ancestry describes a log up to the applied entry, which has this index, group time and lead. */
+/**
+ * An ancestry describes a log up to the applied entry, which has this index, group time and calendar offset.
+ */
 export interface Ancestry {
   readonly index: number;
   readonly time: number;

@@ -12,7 +12,7 @@ import type { AnyOperation } from '../operation/operation.ts';
 import { KvStream, type StreamSource, smallResult } from '../operation/reads/stream.ts';
 import { error, type KvError, type KvResult, NONE } from '../operation/result.ts';
 import { kvResults } from '../operation/result-codec.ts';
-import { loggedLead, storeLead } from '../operation/system/calendar.ts';
+import { loggedCalendarOffset, storeCalendarOffset } from '../operation/system/calendar.ts';
 import { KvCapture } from '../storage/capture.ts';
 import { CHANGE_LIMITS, type Changes, RECENT_CHANGE_LIMITS } from '../storage/changes/changes.ts';
 import type { ScanPage } from '../storage/scans/scan-order.ts';
@@ -468,7 +468,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
 
   /** How far group time is ahead of calendar time, in milliseconds. */
   get leadMs(): number {
-    return this.#databases.system.isEmpty ? 0 : (loggedLead(this.#mainDatabase) ?? 0);
+    return this.#databases.system.isEmpty ? 0 : (loggedCalendarOffset(this.#mainDatabase) ?? 0);
   }
 
   calendarLead(version: number): number | null {
@@ -479,7 +479,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   setCalendarLead(ms: number, { at, version }: KvContext & Pick<ApplyContext, 'version'>): void {
     if (version < 5) return;
     this.#beginEntry(at, version);
-    storeLead(this.#mainDatabase, ms);
+    storeCalendarOffset(this.#mainDatabase, ms);
   }
 
   /** Returns the longest time that a lock or job lease had left at the last entry, in milliseconds. It reads every lease. */

@@ -1,4 +1,7 @@
-/** A checkpoint in hex, as machine version 5 writes it: the lead of calendar time, and a schedule that ran once and then skipped. */
+/**
+ * A checkpoint in hex, as machine version 5 writes it: the calendar offset, and a schedule that ran once and
+ * then skipped.
+ */
 export const VERSION_5_ITEMS = [
   ['00', '642dca18a3010000'],
   ['032363616c656e6461720000', '01010000000000000000'],

@@ -3,33 +3,33 @@ import { type KvCommand, KvMachine, kvCommands, needsVersion } from '../../src/i
 import type { ScheduleView } from '../../src/wire.ts';
 import { VERSION_5_ITEMS } from './calendar.sample.ts';
 
-const LEAD_MS = 7_200_000;
+const OFFSET_MS = 7_200_000;
 /** The calendar time of every entry. */
 const NOW = 1_800_000_000_000;
-const CONTEXT = { time: NOW + LEAD_MS, version: 5 };
+const CONTEXT = { time: NOW + OFFSET_MS, version: 5 };
 
 const toHex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 const fromHex = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex, 'hex'));
 
 function corrected(): KvMachine {
   const machine = new KvMachine();
-  machine.setCalendarLead(LEAD_MS, CONTEXT);
+  machine.setCalendarLead(OFFSET_MS, CONTEXT);
   machine.tick(CONTEXT);
   return machine;
 }
 
 const SET = { op: 'set', key: 'k', value: 'v', when: 'always', expiry: 'never', get: false } as const;
 
-describe('the lead of group time over calendar time', () => {
+describe('the calendar offset', () => {
   it('is part of a snapshot, and survives the removal of all keys', () => {
     const machine = corrected();
     machine.apply({ op: 'flushall' }, CONTEXT);
-    expect(machine.fork().calendarLead(5)).toBe(LEAD_MS);
+    expect(machine.fork().calendarLead(5)).toBe(OFFSET_MS);
   });
 
   it('does not exist before machine version 5', () => {
     const machine = new KvMachine();
-    machine.setCalendarLead(LEAD_MS, { ...CONTEXT, version: 4 });
+    machine.setCalendarLead(OFFSET_MS, { ...CONTEXT, version: 4 });
     expect([machine.calendarLead(4), machine.calendarLead(5), machine.memory]).toEqual([null, 0, 0]);
   });
 
@@ -55,9 +55,9 @@ describe('the lead of group time over calendar time', () => {
 describe('the operations of a schedule', () => {
   const name = 'schedule:a';
   const declaration = { name, spec: 's', since: null, skipAfterMs: 10, next: [NOW + 1, 0] } as const;
-  const DECLARE = { op: 'calendardeclare', ...declaration, leadMs: LEAD_MS, replaces: null } as const;
+  const DECLARE = { op: 'calendardeclare', ...declaration, leadMs: OFFSET_MS, replaces: null } as const;
   const firing = { name, revision: CONTEXT.time * 1_000, at: NOW + 1, next: [NOW + 2, 0] } as const;
-  const FIRE = { op: 'calendarfire', ...firing, leadMs: LEAD_MS, missed: null, overlap: 'queue' } as const;
+  const FIRE = { op: 'calendarfire', ...firing, leadMs: OFFSET_MS, missed: null, overlap: 'queue' } as const;
 
   function recordAfter(machine: KvMachine, command: KvCommand, context = CONTEXT): ScheduleView['record'] {
     const result = machine.apply(command, context);
@@ -79,7 +79,7 @@ describe('the operations of a schedule', () => {
     expect(needsVersion(command)).toBe(5);
   });
 
-  it('lead to the same checkpoint items, with the lead and a skipped occurrence', () => {
+  it('lead to the same checkpoint items, with the calendar offset and a skipped occurrence', () => {
     const machine = corrected();
     machine.apply(DECLARE, CONTEXT);
     machine.apply(FIRE, { ...CONTEXT, time: CONTEXT.time + 1 });
@@ -94,20 +94,20 @@ describe('the operations of a schedule', () => {
     const snapshot = machine.emptySnapshot(5);
     snapshot.append(VERSION_5_ITEMS.map(([key, value]) => ({ key: fromHex(key), value: fromHex(value) })));
     machine.installSnapshot(snapshot);
-    expect(machine.calendarLead(5)).toBe(LEAD_MS);
+    expect(machine.calendarLead(5)).toBe(OFFSET_MS);
     const fire = { ...FIRE, at: NOW + 200, next: [NOW + 900, 0] } as const;
     expect(recordAfter(machine, fire, { ...CONTEXT, time: CONTEXT.time + 300 })).toMatchObject({
       last: NOW + 200,
       lastRun: NOW + 1,
-      leadMs: LEAD_MS,
+      leadMs: OFFSET_MS,
     });
   });
 
-  it('accept an occurrence only when the calendar has reached it, and only by the current lead', () => {
+  it('accept an occurrence only when the calendar has reached it, and only by the current calendar offset', () => {
     const machine = corrected();
     const later = { ...CONTEXT, time: CONTEXT.time + 1 };
-    expect(recordAfter(machine, { ...DECLARE, leadMs: LEAD_MS + 1 })).toBeNull();
-    expect(recordAfter(machine, DECLARE)).toMatchObject({ next: [NOW + 1, 0], leadMs: LEAD_MS });
+    expect(recordAfter(machine, { ...DECLARE, leadMs: OFFSET_MS + 1 })).toBeNull();
+    expect(recordAfter(machine, DECLARE)).toMatchObject({ next: [NOW + 1, 0], leadMs: OFFSET_MS });
     expect(recordAfter(machine, FIRE)?.last).toBeNull();
     expect(recordAfter(machine, { ...FIRE, leadMs: 0 }, later)?.last).toBeNull();
     expect(recordAfter(machine, FIRE, later)?.last).toBe(NOW + 1);
@@ -118,8 +118,8 @@ describe('the operations of a schedule', () => {
     const later = { ...CONTEXT, time: CONTEXT.time + 1 };
     machine.apply(DECLARE, CONTEXT);
     machine.apply(FIRE, later);
-    machine.setCalendarLead(LEAD_MS + 5_000, later);
-    expect(recordAfter(machine, { ...DECLARE, leadMs: LEAD_MS + 5_000 }, later)?.next).toEqual([NOW + 2, 0]);
+    machine.setCalendarLead(OFFSET_MS + 5_000, later);
+    expect(recordAfter(machine, { ...DECLARE, leadMs: OFFSET_MS + 5_000 }, later)?.next).toEqual([NOW + 2, 0]);
   });
 
   it('store only the fields of release 0.3.0 at machine version 4', () => {

@@ -7,14 +7,18 @@ import { leadChangeOf } from '@smalti/raft/internal';
 const READ_BYTES = 1024 * 1024;
 
 /**
- * Dates archived entries and checkpoints. A lead is how far group time is ahead of calendar time, in milliseconds. Each entry needs the
- * lead of its own moment: with a later one, a restore to a time before a wrong clock would include later writes.
- * An entry that sets the lead also has the lead that it replaces.
+ * Dates archived entries and checkpoints. A calendar offset is how far group time is ahead of calendar time,
+ * in milliseconds. Each entry needs the offset of its own moment: with a later one, a restore to a time
+ * before a wrong clock would include later writes. An entry that sets the offset also has the offset that it
+ * replaces.
  */
 export class ArchiveCalendar implements Pick<LogSource, 'date'> {
   readonly #log: CommittedLog;
   readonly #ancestry: Pick<AncestryPort, 'current'>;
-  /** The lead that an older leader has estimated, and the index of the record that ends that estimate. */
+  /**
+   * The calendar offset that an older leader has estimated, and the index of the record that ends that
+   * estimate.
+   */
   #estimate: { readonly leadMs: number; readonly until: number } | null = null;
 
   constructor(log: CommittedLog, ancestry: Pick<AncestryPort, 'current'>) {
@@ -22,54 +26,58 @@ export class ArchiveCalendar implements Pick<LogSource, 'date'> {
     this.#ancestry = ancestry;
   }
 
-  /** Returns the present lead. */
+  /** Returns the present calendar offset. */
   leadMs(): number {
-    return this.#appliedLead().leadMs;
+    return this.#appliedOffset().leadMs;
   }
 
   /**
-   * Returns the lead at a committed entry.
+   * Returns the calendar offset at a committed entry.
    * @throws Error if the log no longer has the entries that determine it.
    */
   async leadAt({ index, time = 0 }: Pick<LogPoint, 'index'> & Partial<LogPoint>): Promise<number> {
     const log = this.#log;
-    const applied = this.#appliedLead();
-    for await (const next of readLeadChanges(log, index + 1, applied.index)) {
+    const applied = this.#appliedOffset();
+    for await (const next of readOffsetChanges(log, index + 1, applied.index)) {
       // A checkpoint that is not dated in the future may be older than the wrong clock.
       if (next.entry.index === this.#estimate?.until && time > next.entry.stamp - next.leadMs)
         return this.#estimate.leadMs;
       return /* mark: lead-before-tick */ next.previousMs;
     }
     let { leadMs } = applied;
-    for await (const change of readLeadChanges(log, applied.index + 1, index)) ({ leadMs } = change);
+    for await (const change of readOffsetChanges(log, applied.index + 1, index)) ({ leadMs } = change);
     return leadMs;
   }
 
   async date(entries: readonly Entry[], previousMs: number | undefined) {
     const first = entries[0] as Entry;
     const change = entries.findIndex((entry, i) => i > 0 && leadChangeOf(entry) !== null);
-    // The previous lead is checked unless it is the present one, because an older release may have estimated it.
+    // The previous calendar offset is checked unless it is the present one, because an older release may have
+    // estimated it.
     const leadMs =
       leadChangeOf(first)?.leadMs ??
-      (previousMs === this.leadMs() ? previousMs : await this.#leadAfterSegment(first, previousMs));
+      (previousMs === this.leadMs() ? previousMs : await this.#offsetAfterSegment(first, previousMs));
     return { count: change < 0 ? entries.length : change, leadMs: /* mark: lead-at-entry */ leadMs };
   }
 
-  /** Releases up to 0.6.0 logged no lead for a machine without a calendar. Their last segment's estimate holds until the first record. */
-  async #leadAfterSegment(first: Entry, previousMs = 0): Promise<number> {
+  /**
+   * Releases up to 0.6.0 logged no calendar offset for a machine without a calendar. Their last segment's
+   * estimate holds until the first record.
+   */
+  async #offsetAfterSegment(first: Entry, previousMs = 0): Promise<number> {
     const loggedMs = await this.leadAt(first);
     if (loggedMs > 0 || previousMs === 0) return loggedMs;
-    const { value: next } = await readLeadChanges(
+    const { value: next } = await readOffsetChanges(
       this.#log,
       first.index + 1,
-      this.#appliedLead().index,
+      this.#appliedOffset().index,
     ).next();
     if (!next || next.entry.kind === EntryKind.tick) return 0;
     this.#estimate = { leadMs: previousMs, until: next.entry.index };
     return previousMs;
   }
 
-  #appliedLead(): Pick<Ancestry, 'index' | 'leadMs'> {
+  #appliedOffset(): Pick<Ancestry, 'index' | 'leadMs'> {
     const applied = this.#ancestry.current();
     if (applied === null)
       throw new Error('this node cannot read its state yet, which it needs to date the upload');
@@ -77,7 +85,7 @@ export class ArchiveCalendar implements Pick<LogSource, 'date'> {
   }
 }
 
-async function* readLeadChanges(
+async function* readOffsetChanges(
   log: CommittedLog,
   first: number,
   last: number,

@@ -444,7 +444,8 @@ export class Archiver {
       // The log was idle without a layout, and may follow an archived checkpoint long before the next one is uploaded.
       if (layout !== leadership.writer.status.layout) {
         const flushed = leadership.log.flush();
-        // The archived log may have an older leader's estimate of the lead, which dates that leader's checkpoint too.
+        // The archived log may have an older leader's estimate of the calendar offset, which dates that
+        // leader's checkpoint too.
         if (leadership.writer.status.layout === 1 && (ancestry.current()?.leadMs ?? 0) > 0) await flushed;
         signal.throwIfAborted();
       }

@@ -16,7 +16,7 @@ function entryAt(
 }
 
 describe('the dates of archived entries', () => {
-  /** The lead after each entry, from index 0 on. An entry that changes it is a tick. */
+  /** The calendar offset after each entry, from index 0 on. An entry that changes it is a tick. */
   const LEADS = [0, 0, 7, 7, 7, 9, 9, 7, 7, 0, 3, 3];
   const entries = LEADS.slice(1).flatMap((leadMs, before) => {
     const previousMs = LEADS[before] as number;
@@ -60,7 +60,7 @@ describe('the dates of archived entries', () => {
     await expect(calendar.date(entries.slice(2), 3)).rejects.toThrow('cannot read');
   });
 
-  it('begin a segment at each tick that sets the lead', async () => {
+  it('begin a segment at each tick that sets the calendar offset', async () => {
     const calendar = calendarOf(2, 11);
     expect(await calendar.date(entries.slice(2), undefined)).toEqual({ leadMs: 7, count: 2 });
     expect(await calendar.date(entries.slice(4), 7)).toEqual({ leadMs: 9, count: 2 });
@@ -68,9 +68,9 @@ describe('the dates of archived entries', () => {
   });
 });
 
-it("an older leader's estimate dates its entries and its checkpoint, up to the first record of a lead", async () => {
-  const leadRecord = Uint8Array.of(2, 0, 1, 60, 0);
-  const entries = [...entryAt(1, 20), ...entryAt(2, 99), ...entryAt(3, 100, EntryKind.empty, leadRecord)];
+it("an older leader's estimate dates its entries and its checkpoint, up to the first record of a calendar offset", async () => {
+  const offsetRecord = Uint8Array.of(2, 0, 1, 60, 0);
+  const entries = [...entryAt(1, 20), ...entryAt(2, 99), ...entryAt(3, 100, EntryKind.empty, offsetRecord)];
   const log = { read: async (first: number) => entries.slice(first - 1) } as unknown as CommittedLog;
   const current = () => ({ index: 3, time: 100, leadMs: 60, epochs: [], origin: null });
   const calendar = new ArchiveCalendar(log, { current });

@@ -18,7 +18,7 @@ type Change = (state: AncestryState) => AncestryState;
 const BLANK_STATE: AncestryState = { leadMs: 0, epochs: [], origin: null };
 
 /**
- * Derives the epochs, the calendar's lead and the origin from the applied entries.
+ * Derives the epochs, the calendar offset and the origin from the applied entries.
  *
  * A checkpoint holds none of them, so the leader logs a table just before the checkpoint's outcome. Every replica adopts that table, and
  * repeats the changes that the leader had not applied. An outcome without a table stands for a blank table as of the marker. After an
@@ -120,14 +120,14 @@ export class AncestryInLog {
   /** @param newHost the host of a new leader, whose entry always begins an epoch; otherwise null. */
   #foldStep(entry: Entry, jumpMs: number, newHost: string | null): void {
     if (newHost !== null) this.electionIndex = entry.index;
-    const lead = leadChangeOf(entry);
-    const stepMs = jumpMs + (lead === null ? 0 : Math.abs(lead.leadMs - lead.previousMs));
+    const offsetChange = leadChangeOf(entry);
+    const stepMs = jumpMs + (offsetChange === null ? 0 : Math.abs(offsetChange.leadMs - offsetChange.previousMs));
     const beginsEpoch = newHost !== null || stepMs >= MIN_CLOCK_STEP_MS;
-    if (!beginsEpoch && lead === null) return;
+    if (!beginsEpoch && offsetChange === null) return;
     // The copy releases the buffer in which the entry was read.
     const [first, time, frame] = [entry.index, entry.stamp, Uint8Array.from(entry.frame)];
     this.#change(first, (state) => {
-      const leadMs = lead?.leadMs ?? state.leadMs;
+      const leadMs = offsetChange?.leadMs ?? state.leadMs;
       const parent = state.epochs.at(-1);
       if (!beginsEpoch || parent === undefined) return { ...state, leadMs };
       const start = {

@@ -30,7 +30,7 @@ export interface AncestryKeeperDeps {
   readonly needsDates: () => boolean;
   readonly driver: Pick<Driver, 'hasClockStepped'>;
   readonly applier: Pick<Applier, 'at' | 'version' | 'stopped' | 'fail'>;
-  readonly ticker: Pick<Ticker, 'isChangingLead'>;
+  readonly ticker: Pick<Ticker, 'isChangingCalendarOffset'>;
   readonly skipsInLog: Pick<SkipsInLog, 'lastEpochsIndex'>;
   readonly bonds: Pick<Bonds, 'get'>;
   readonly retry: Pick<Retry, 'schedule'>;
@@ -61,19 +61,22 @@ export class AncestryKeeper implements AncestryPort {
   }
 
   /**
-   * The applied lead of group time over calendar time, or null while the state cannot be read. After a checkpoint of an older release,
-   * only the state machine may still have it.
+   * The applied calendar offset, or null while the state cannot be read. After a checkpoint of an older
+   * release, only the state machine may still have it.
    */
   get leadMs(): number | null {
     const { leadMs, epochs } = this.inLog.state;
-    const stored = this.#machineLeadMs();
+    const stored = this.#machineOffsetMs();
     if (stored === undefined) return null;
     return leadMs > 0 || epochs.length > 0 ? leadMs : (stored ?? 0);
   }
 
-  /** The lead that the state machine subtracts from group time. It is 0 for a machine without a calendar. */
-  get visibleLeadMs(): number {
-    return this.#machineLeadMs() ?? 0;
+  /**
+   * The calendar offset that the state machine subtracts from group time. It is 0 for a machine without a
+   * calendar.
+   */
+  get visibleCalendarOffsetMs(): number {
+    return this.#machineOffsetMs() ?? 0;
   }
 
   get clockUse(): ClockUse {
@@ -81,9 +84,9 @@ export class AncestryKeeper implements AncestryPort {
     return this.#deps.machine.calendarLead !== undefined || this.#deps.needsDates() ? 'calendar' : 'none';
   }
 
-  /** True if the lead was logged before the machine version that has a calendar. */
-  get machineLacksLead(): boolean {
-    return this.inLog.state.leadMs > 0 && this.#machineLeadMs() === 0;
+  /** True if the calendar offset was logged before the machine version that has a calendar. */
+  get machineLacksCalendarOffset(): boolean {
+    return this.inLog.state.leadMs > 0 && this.#machineOffsetMs() === 0;
   }
 
   /** True if the log has epochs, even uncommitted ones. The leader of an older release would end them. */
@@ -101,7 +104,7 @@ export class AncestryKeeper implements AncestryPort {
     const { state, time, isComplete } = this.inLog;
     // No outcome follows the checkpoint of a restored cluster until its first leader logs one.
     if (!isComplete && !this.#leadsWithEarlierTermsApplied) return null;
-    if (this.#awaitsFirstLead) return null;
+    if (this.#awaitsFirstOffset) return null;
     const leadMs = this.#hasSwitched ? state.leadMs : this.leadMs;
     return leadMs === null ? null : { ...state, index: this.#deps.applier.at.index, time, leadMs };
   }
@@ -162,7 +165,7 @@ export class AncestryKeeper implements AncestryPort {
     if (this.#pendingCalls.size === 0) return;
     for (const call of this.#pendingCalls) {
       try {
-        this.#checkLeads(call.term);
+        this.#checkIsLeader(call.term);
         if (call.advance()) call.resolve();
       } catch (error) {
         call.reject(error);
@@ -178,11 +181,11 @@ export class AncestryKeeper implements AncestryPort {
     return this.inLog.state.epochs.length > 0;
   }
 
-  /** True from an election until the lead is applied that earlier leaders have not logged. */
-  get #awaitsFirstLead(): boolean {
+  /** True from an election until the calendar offset is applied that earlier leaders have not logged. */
+  get #awaitsFirstOffset(): boolean {
     const { applier, ticker } = this.#deps;
     if (this.#hasSwitched || applier.stopped || applier.at.index !== this.inLog.electionIndex) return false;
-    return this.leadMs === 0 && ticker.isChangingLead;
+    return this.leadMs === 0 && ticker.isChangingCalendarOffset;
   }
 
   get #leadsWithEarlierTermsApplied(): boolean {
@@ -191,7 +194,7 @@ export class AncestryKeeper implements AncestryPort {
   }
 
   /** Returns null for a machine without a calendar, and undefined if it cannot answer. An error must not interrupt the engine's step. */
-  #machineLeadMs(): number | null | undefined {
+  #machineOffsetMs(): number | null | undefined {
     const { machine, applier } = this.#deps;
     if (machine.calendarLead === undefined) return null;
     let leadMs: number | null | undefined;
@@ -216,9 +219,9 @@ export class AncestryKeeper implements AncestryPort {
         `the member ${blocker.id} prevents the switch to archive layout 2: ${advice}`,
       );
     }
-    // The record holds the lead at its own index, so no other lead may be in flight.
+    // The record holds the calendar offset at its own index, so no other offset may be in flight.
     const { leadMs } = this;
-    if (leadMs === null || ticker.isChangingLead || context.consensus.changing) {
+    if (leadMs === null || ticker.isChangingCalendarOffset || context.consensus.changing) {
       this.#deps.retry.schedule();
       return;
     }
@@ -234,7 +237,7 @@ export class AncestryKeeper implements AncestryPort {
     return entries;
   }
 
-  #checkLeads(term: number): void {
+  #checkIsLeader(term: number): void {
     const { context, applier } = this.#deps;
     if (applier.stopped || !context.consensus.leads || context.consensus.term !== term)
       throw notLeadingError();
@@ -245,7 +248,7 @@ export class AncestryKeeper implements AncestryPort {
     const { term } = context.consensus;
     const facts = { outcome: 'none', timeoutError: notLeadingError } as const;
     return waitFor<void>(context.platform.clock, { signal }, facts, (resolve, reject) => {
-      this.#checkLeads(term);
+      this.#checkIsLeader(term);
       const call = { term, advance, resolve, reject };
       this.#pendingCalls.add(call);
       context.wake();

@@ -27,8 +27,11 @@ export interface Consensus {
   readonly groupTime: number;
   /** True if anything uses calendar time, so that this node logs its changes as leader. */
   readonly keepsCalendar: boolean;
-  /** The change of calendar time that this node must log as leader; null if the applied lead stands. */
-  readonly dueCalendarLead: CalendarLeadChange | null;
+  /**
+   * The change of calendar time that this node must log as leader; null if the applied calendar offset
+   * stands.
+   */
+  readonly dueCalendarOffset: CalendarLeadChange | null;
   /** Returns the term of the entry at `index`, or undefined if it is unknown. */
   termAt(index: Index): Term | undefined;
   /** Leader only: returns a follower's replication state, or null if it is not tracked. */
@@ -57,7 +60,7 @@ export const UNINITIALIZED_CONSENSUS: Consensus = {
   commit: 0 as Index,
   groupTime: 0,
   keepsCalendar: false,
-  dueCalendarLead: null,
+  dueCalendarOffset: null,
   termAt: () => undefined,
   peerOf: () => null,
   change: () => ({ reason: 'not-leader', text: UNINITIALIZED_REASON }),

@@ -73,11 +73,11 @@ export interface DriverPort {
   keepaliveOf(peer: MemberKey): BondPulse | null;
   /** Returns the replica's calendar time. */
   calendar?(): {
-    /** The applied lead of group time over calendar time, or null if it is unknown. */
+    /** The applied calendar offset, or null if it is unknown. */
     readonly leadMs: number | null;
-    readonly visibleLeadMs: number;
+    readonly visibleCalendarOffsetMs: number;
     readonly clockUse: ClockUse;
-    readonly machineLacksLead: boolean;
+    readonly machineLacksCalendarOffset: boolean;
     readonly isClockStepDue: boolean;
   };
   /** Called when the disk is too full for the log, and after each probe that finds it still full. */
@@ -212,7 +212,7 @@ export class Driver implements Consensus {
     if (!this.#engine.knowsTime(now)) return { groupTime: null, aheadMs: null };
     const wall = this.#clock.wallNow();
     const groupTime = this.#engine.groupTime(now, wall);
-    const leadMs = this.#port.calendar?.().visibleLeadMs ?? 0;
+    const leadMs = this.#port.calendar?.().visibleCalendarOffsetMs ?? 0;
     const aheadMs = Math.floor(wall) - (groupTime - leadMs);
     return leadMs === 0 ? { groupTime, aheadMs } : { groupTime, aheadMs, leadMs };
   }
@@ -221,12 +221,12 @@ export class Driver implements Consensus {
     return (this.#port.calendar?.().clockUse ?? 'none') !== 'none';
   }
 
-  get dueCalendarLead(): CalendarLeadChange | null {
+  get dueCalendarOffset(): CalendarLeadChange | null {
     const previousMs = this.leads && this.keepsCalendar ? (this.#port.calendar?.().leadMs ?? null) : null;
     if (previousMs === null) return null;
-    const leadMs = this.#engine.dueCalendarLead(this.#clock.now(), this.#clock.wallNow(), previousMs);
+    const leadMs = this.#engine.dueCalendarOffset(this.#clock.now(), this.#clock.wallNow(), previousMs);
     if (leadMs !== null) return { leadMs, previousMs };
-    return this.#port.calendar?.().machineLacksLead ? { leadMs: previousMs, previousMs } : null;
+    return this.#port.calendar?.().machineLacksCalendarOffset ? { leadMs: previousMs, previousMs } : null;
   }
 
   /** True if this node leads, and its next proposal would log a step of the clock. */
@@ -440,7 +440,7 @@ export class Driver implements Consensus {
       this.#isIdleTick = true;
       this.step({ type: 'tick' });
       // A routine check of a quiescent group need not wake the group's other components.
-      if (!this.#isIdleTick || this.dueCalendarLead !== null || this.#port.calendar?.().isClockStepDue)
+      if (!this.#isIdleTick || this.dueCalendarOffset !== null || this.#port.calendar?.().isClockStepDue)
         this.#port.wake();
       this.armTimer();
     });

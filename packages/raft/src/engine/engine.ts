@@ -55,7 +55,7 @@ import type { StalenessBound } from './state/substates.ts';
 import { prune, recordAnchor } from './sync-session/anchors.ts';
 import { beginRepair, endRepair, install, installRefusal } from './sync-session/install.ts';
 import { appendCommitted, commitInSession, finishSession } from './sync-session/session-requests.ts';
-import { dueCalendarLead } from './time/calendar.ts';
+import { dueCalendarOffset } from './time/calendar.ts';
 import { clockJumped, groupTime, knowsTime } from './time/group-time.ts';
 import {
   absorbDrift,
@@ -210,9 +210,9 @@ export class Engine {
     return groupTime(this.#core, now, wall);
   }
 
-  /** Returns the lead of group time over calendar time that this leader must log in place of `leadMs`, or null. */
-  dueCalendarLead(now: number, wall: number, leadMs: number): number | null {
-    return dueCalendarLead(this.#core, now, wall, leadMs);
+  /** Returns the calendar offset that this leader must log in place of `leadMs`, or null. */
+  dueCalendarOffset(now: number, wall: number, leadMs: number): number | null {
+    return dueCalendarOffset(this.#core, now, wall, leadMs);
   }
 
   /** Returns true if this node leads, and its next proposal would log a step of the clock. */

@@ -23,7 +23,7 @@ export class ClockWatch {
     const { aheadMs, leadMs = 0 } = clock();
     if (aheadMs === null) return;
     if (leadMs - this.#calendarLeadMs >= CLOCK_SKEW_THRESHOLD_MS)
-      this.#log('info', describeCalendarLead(leadMs));
+      this.#log('info', describeCalendarOffset(leadMs));
     this.#calendarLeadMs = leadMs;
     const far = Math.abs(aheadMs) >= CLOCK_SKEW_THRESHOLD_MS;
     if (far === this.#isSkewed) return;
@@ -33,7 +33,7 @@ export class ClockWatch {
   }
 }
 
-function describeCalendarLead(leadMs: number): string {
+function describeCalendarOffset(leadMs: number): string {
   const seconds = Math.round(leadMs / 1_000);
   return `the voters' clocks were set back, so group time is ${seconds} s ahead of them: dates and schedules follow the clocks`;
 }

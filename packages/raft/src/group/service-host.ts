@@ -32,7 +32,8 @@ export function createServiceHost(group: GroupComponents): ServiceHost {
     maxCommandBytes: group.limits.maxCommandBytes,
     version: () => group.replica?.applier.version.current ?? 1,
     applied: () => group.applied(),
-    // The lead is unknown only while the state is unreadable, and `checkReads` then discards the work.
+    // The calendar offset is unknown only while the state is unreadable, and `checkReads` then discards the
+    // work.
     leadMs: () => group.replica?.ancestry.leadMs ?? 0,
     freeBytes() {
       const { full, tightest } = group.memory;

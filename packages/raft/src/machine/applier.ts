@@ -40,7 +40,7 @@ import {
 import { TimeSlice } from '@smalti/core/steps';
 import type { Platform } from '../api/options.ts';
 import type { Driver } from '../driver/driver.ts';
-import { decodeCalendarLead } from '../engine/time/calendar.ts';
+import { decodeCalendarOffset } from '../engine/time/calendar.ts';
 import { decodeTimeJump } from '../engine/time/time-jumps.ts';
 import { ActiveVersion } from './active-version.ts';
 import { HeapGuard } from './heap-guard.ts';
@@ -376,7 +376,7 @@ export class Applier {
   #applyTick(entry: Entry): void {
     const context = this.createContext(entry.index, entry);
     const payload = payloadOf(entry);
-    const [jumpMs, leadMs] = [decodeTimeJump(payload), decodeCalendarLead(payload)];
+    const [jumpMs, leadMs] = [decodeTimeJump(payload), decodeCalendarOffset(payload)];
     if (jumpMs > 0) this.#machine.timeJumped?.(jumpMs, context);
     if (leadMs !== null) this.#machine.setCalendarLead?.(leadMs, context);
     this.#machine.tick?.(context);

@@ -2,7 +2,7 @@ import { type Cursor, type Entry, EntryKind, type StateMachine, type Timer } fro
 import type { EntryDraft } from '@smalti/core/internal';
 import type { GroupContext } from '../context/context.ts';
 import { draftRecord } from '../engine/log/records.ts';
-import { encodeCalendarLead } from '../engine/time/calendar.ts';
+import { encodeCalendarOffset } from '../engine/time/calendar.ts';
 
 /** The minimum interval between tick entries, in milliseconds. It does not apply to a tick that a read is waiting for. */
 const TICK_GAP_MS = 25;
@@ -42,8 +42,8 @@ export class Ticker {
   readonly #onMachineFailed: (error: unknown, at: Cursor) => void;
   /** The tick that has been proposed and not yet applied. */
   #tickInFlight: Entry | null = null;
-  /** True if the tick in flight sets the lead of group time over calendar time. */
-  #setsCalendarLead = false;
+  /** True if the tick in flight sets the calendar offset. */
+  #setsCalendarOffset = false;
   #held: HeldRead[] = [];
   #timer: Timer | null = null;
   #timerAt = 0;
@@ -67,9 +67,9 @@ export class Ticker {
     this.#ignoresTime = machine.nextDeadline === undefined && machine.calendarLead === undefined;
   }
 
-  /** True while a new lead is due, or has been proposed and not yet applied. */
-  get isChangingLead(): boolean {
-    return this.#setsCalendarLead || this.#context.consensus.dueCalendarLead !== null;
+  /** True while a new calendar offset is due, or has been proposed and not yet applied. */
+  get isChangingCalendarOffset(): boolean {
+    return this.#setsCalendarOffset || this.#context.consensus.dueCalendarOffset !== null;
   }
 
   /** Handles a local or forwarded read. `proceed` passes the read to the engine, immediately or after a tick. */
@@ -78,7 +78,7 @@ export class Ticker {
       this.#stopped ||
       this.#ignoresTime ||
       !this.#context.consensus.leads ||
-      (this.#hasAppliedEarlierTerms() && !this.#setsCalendarLead && !this.#isDue())
+      (this.#hasAppliedEarlierTerms() && !this.#setsCalendarOffset && !this.#isDue())
     ) {
       proceed();
       return;
@@ -89,15 +89,16 @@ export class Ticker {
   }
 
   /**
-   * Proposes a new lead, or a tick for the held reads, if one is due. Returns false while a new leader cannot tell, because it has not
-   * applied the earlier entries. A command that was appended then could overtake the tick for a read, or convert a date with an outdated lead.
+   * Proposes a new calendar offset, or a tick for the held reads, if one is due. Returns false while a new
+   * leader cannot tell, because it has not applied the earlier entries. A command that was appended then
+   * could overtake the tick for a read, or convert a date with an outdated offset.
    */
   tickBeforeCommands(): boolean {
     if (this.#stopped || !this.#context.consensus.leads) return true;
     if (this.#ignoresTime && !this.#context.consensus.keepsCalendar) return true;
     if (!this.#hasAppliedEarlierTerms()) return false;
     // A read is answered before a later command of its handle at the latest, so the tick that it waits for must precede the commands.
-    if (!this.#proposeCalendarLead() && this.#held.length > 0 && this.#tickInFlight === null && this.#isDue())
+    if (!this.#proposeCalendarOffset() && this.#held.length > 0 && this.#tickInFlight === null && this.#isDue())
       this.#propose();
     return true;
   }
@@ -140,7 +141,7 @@ export class Ticker {
       this.#releaseReads();
       return;
     }
-    if (!this.#settleTickInFlight() || !this.#hasAppliedEarlierTerms() || this.#proposeCalendarLead()) return;
+    if (!this.#settleTickInFlight() || !this.#hasAppliedEarlierTerms() || this.#proposeCalendarOffset()) return;
     const deadline = this.#machineDeadline();
     if (!this.#isDue(deadline)) {
       // A released read may change the state, by way of a commit.
@@ -167,19 +168,19 @@ export class Ticker {
     return true;
   }
 
-  #setTickInFlight(tick: Entry | null, setsLead = false): void {
+  #setTickInFlight(tick: Entry | null, setsOffset = false): void {
     this.#tickInFlight = tick;
-    this.#setsCalendarLead = setsLead;
+    this.#setsCalendarOffset = setsOffset;
   }
 
   /** Returns true if it has proposed a tick. That tick supersedes an ordinary one in flight, because it is applied later. */
-  #proposeCalendarLead(): boolean {
-    const change = this.#setsCalendarLead ? null : this.#context.consensus.dueCalendarLead;
+  #proposeCalendarOffset(): boolean {
+    const change = this.#setsCalendarOffset ? null : this.#context.consensus.dueCalendarOffset;
     if (change === null) return false;
     const hasCalendar = this.#machine.calendarLead?.(this.#version.current) != null;
     const draft = hasCalendar
-      ? { kind: EntryKind.tick, payload: encodeCalendarLead(change) }
-      : draftRecord({ type: 'clock', jumpMs: 0, lead: change });
+      ? { kind: EntryKind.tick, payload: encodeCalendarOffset(change) }
+      : draftRecord({ type: 'clock', jumpMs: 0, offsetChange: change });
     const [entry] = this.#context.propose([draft]) ?? [];
     if (entry !== undefined) this.#setTickInFlight(entry, true);
     return entry !== undefined;

@@ -5,7 +5,7 @@ import { draftRecord } from '../engine/log/records.ts';
 
 /** A restore commits these facts right after the origin, so they take effect before anything that the first leader logs. */
 export interface LogAdditions {
-  /** The lead of group time over calendar time. */
+  /** The calendar offset: how far group time is ahead of calendar time. */
   readonly leadMs?: number | null;
   /** An encoded command of the state machine. */
   readonly command?: Uint8Array | null;
@@ -30,7 +30,7 @@ export async function appendOrigin(
       ? await awaitCallback<readonly Entry[]>((done) => log.read(index, index, 1, done))
       : [];
   const drafts = [draftRecord({ type: 'origin', cluster, origin })];
-  if (leadMs) drafts.push(draftRecord({ type: 'clock', jumpMs: 0, lead: { leadMs, previousMs: leadMs } }));
+  if (leadMs) drafts.push(draftRecord({ type: 'clock', jumpMs: 0, offsetChange: { leadMs, previousMs: leadMs } }));
   if (command) {
     const payload = encodeEnvelope({
       type: 'plain',

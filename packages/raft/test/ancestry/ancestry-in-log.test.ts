@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { AncestryInLog, MAX_EPOCHS } from '../../src/ancestry/ancestry-in-log.ts';
 import { AncestryKeeper } from '../../src/ancestry/ancestry-keeper.ts';
 import { draftRecord, type LogRecord, recordOf } from '../../src/engine/log/records.ts';
-import { decodeCalendarLead } from '../../src/engine/time/calendar.ts';
+import { decodeCalendarOffset } from '../../src/engine/time/calendar.ts';
 import { SkipsInLog } from '../../src/machine/skips-in-log.ts';
 
 const cluster = toClusterId('c1'.repeat(16));
@@ -18,11 +18,11 @@ const MARKER = draftOf(EntryKind.marker);
 const OUTCOME = draftOf(EntryKind.outcome);
 const TERM: LogRecord = { type: 'term', jumpMs: 0, random, host: 'b' };
 const SWITCH: LogRecord = { type: 'switch', cluster, origin: null, leadMs: 0, random, host: 'a' };
-const JUMP: LogRecord = { type: 'clock', jumpMs: 1_000, lead: null };
-const lead = (leadMs: number, previousMs = 0): LogRecord => ({
+const JUMP: LogRecord = { type: 'clock', jumpMs: 1_000, offsetChange: null };
+const offsetChange = (leadMs: number, previousMs = 0): LogRecord => ({
   type: 'clock',
   jumpMs: 0,
-  lead: { leadMs, previousMs },
+  offsetChange: { leadMs, previousMs },
 });
 
 /** A log with a replica that applies each entry at once. */
@@ -83,7 +83,7 @@ describe('a log record', () => {
   it.each<[string, LogRecord]>([
     [`0100${toHex(random)}0162`, TERM],
     ['02e80700', JUMP],
-    ['0200010503', lead(5, 3)],
+    ['0200010503', offsetChange(5, 3)],
     [
       `03${cluster}00060701${parent}01${id}01020304050161`,
       { type: 'table', cluster, origin: null, leadMs: 6, asOf: 7, epochs },
@@ -117,7 +117,7 @@ describe('an epoch', () => {
   it('begins at the switch, and then at each term and each step of a second', () => {
     const { epochs } = new Log()
       .elect()
-      .add(JUMP, SWITCH, JUMP, lead(2_000), lead(1_700, 2_000))
+      .add(JUMP, SWITCH, JUMP, offsetChange(2_000), offsetChange(1_700, 2_000))
       .elect().state;
     expect(epochs).toMatchObject([
       { first: 3, parent: null, host: 'a' },
@@ -127,11 +127,11 @@ describe('an epoch', () => {
     ]);
   });
 
-  it("begins at an election's tick, however small its jump, in which released nodes find no lead", () => {
+  it("begins at an election's tick, however small its jump, in which released nodes find no calendar offset", () => {
     const tick = draftOf(EntryKind.tick, `05${'00'.repeat(7)}${'aa'.repeat(7)}`);
     const { epochs } = new Log().add(SWITCH).elect(tick).add(TERM).state;
     expect(epochs.map(({ host }) => host)).toEqual(['a', '', 'b']);
-    expect(decodeCalendarLead(tick.payload)).toBeNull();
+    expect(decodeCalendarOffset(tick.payload)).toBeNull();
   });
 
   it.each([
@@ -145,7 +145,7 @@ describe('an epoch', () => {
   it.each([draftOf(EntryKind.empty), draftOf(EntryKind.tick, '05'.padEnd(16, '0'))])(
     'ends with all others under an older leader',
     (first) => {
-      const { state } = new Log().add(SWITCH, lead(2_000)).elect(first).elect();
+      const { state } = new Log().add(SWITCH, offsetChange(2_000)).elect(first).elect();
       expect(state).toMatchObject({ epochs: [], leadMs: 2_000 });
     },
   );
@@ -155,7 +155,7 @@ describe('a replica that starts from a checkpoint', () => {
   it.each<[string, (log: Log) => Log, object]>([
     [
       'a table',
-      (log) => log.add(SWITCH, lead(2_000), MARKER).agree(),
+      (log) => log.add(SWITCH, offsetChange(2_000), MARKER).agree(),
       { epochs: { length: 2 }, leadMs: 2_000 },
     ],
     ['a new leader', (log) => log.add(SWITCH, MARKER).elect().agree(), { epochs: { length: 2 } }],
@@ -165,9 +165,9 @@ describe('a replica that starts from a checkpoint', () => {
       { epochs: { length: 3 } },
     ],
     ['a switch without a table', (log) => log.add(MARKER).agree(SWITCH), { epochs: { length: 1 } }],
-    ['a lead without a table', (log) => log.add(MARKER).agree(lead(2_000)), { leadMs: 2_000 }],
+    ['a calendar offset without a table', (log) => log.add(MARKER).agree(offsetChange(2_000)), { leadMs: 2_000 }],
     ['a restore', (log) => log.add({ type: 'origin', cluster, origin }, MARKER).agree(), { origin }],
-    ["an older leader's outcome", (log) => log.add(lead(2_000), MARKER, OUTCOME), { leadMs: 0 }],
+    ["an older leader's outcome", (log) => log.add(offsetChange(2_000), MARKER, OUTCOME), { leadMs: 0 }],
   ])('agrees with the others after %s', (_, write, expected) => {
     const log = write(new Log());
     expect({ ...log.state, epochs: { length: log.state.epochs.length } }).toMatchObject(expected);
@@ -182,7 +182,7 @@ describe('a replica that starts from a checkpoint', () => {
 describe('the table', () => {
   const logWithEpochs = (count: number): Log => new Log().add(SWITCH, ...Array(count - 1).fill(JUMP));
 
-  it('is not logged by a group without an archive, an origin or a lead', () => {
+  it('is not logged by a group without an archive, an origin or a calendar offset', () => {
     expect(new Log().elect().add(JUMP, MARKER).keeper.draftTable()).toEqual([]);
   });
 

@@ -4,7 +4,7 @@ import { expect, it, vi } from 'vitest';
 import { leadChangeOf } from '../../src/engine/log/records.ts';
 import { appendOrigin } from '../../src/recovery/append-origin.ts';
 
-it('commits a lead and a command together with the origin', async () => {
+it('commits a calendar offset and a command together with the origin', async () => {
   const cluster = toClusterId('c3'.repeat(16));
   const write = vi.fn<GroupLog['write']>((_, done) => done(null, undefined));
   const log = { base: cursor(2, 10), last: cursor(2, 10), write } as unknown as GroupLog;

@@ -154,12 +154,12 @@ function buildStatus(service: NodeService, digest: Digest | null): NodeFacts & R
     archive: service.archive?.status ?? null,
     plugins: service.plugins?.status ?? [],
     taskHold: readTaskHold(service),
-    calendarLeadMs: readCalendarLead(group),
+    calendarLeadMs: readCalendarOffset(group),
     digest,
   };
 }
 
-function readCalendarLead(group: AnyGroup): number | null {
+function readCalendarOffset(group: AnyGroup): number | null {
   try {
     return ancestryOf(group).current()?.leadMs ?? null;
   } catch {

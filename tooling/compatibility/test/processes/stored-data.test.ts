@@ -420,7 +420,7 @@ describe.each(SAMPLED_RELEASES.filter(hasDumps))('held and repeating tasks of $v
     const [newHeader = '', ...newRows] = (await smalti('dump', '-', '--from', at('chores.backup'))).split(
       '\n',
     );
-    // A backup file does not record the lead.
+    // A backup file does not record the calendar offset.
     expect(JSON.parse(newHeader)).toMatchObject({ ...JSON.parse(header), leadMs: null });
     expect(newRows).toEqual(rows);
   });

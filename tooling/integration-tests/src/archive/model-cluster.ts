@@ -101,7 +101,7 @@ export class ModelNode {
   #isLeader = false;
   /** The last term in which this node has led. */
   #term = 0;
-  /** The commit index and the lead while the node is cut off from its peers; otherwise null. */
+  /** The commit index and the calendar offset while the node is cut off from its peers; otherwise null. */
   #stateAtIsolation: { readonly commit: number; readonly leadMs: number } | null = null;
   /** The index of the last checkpoint that the node has installed in place of its log. */
   #installedIndex = 0;

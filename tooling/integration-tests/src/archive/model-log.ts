@@ -88,7 +88,7 @@ export class ModelLog {
   clockErrorMs = 0;
   /** How far group time is ahead of the true time. It never shrinks. */
   aheadMs = 0;
-  /** The logged lead of group time over calendar time. */
+  /** The logged calendar offset. */
   leadMs = 0;
   /** The marker that has no outcome yet. */
   marker: LogPoint | null = null;
@@ -137,7 +137,7 @@ export class ModelLog {
   advance(): void {
     const random = this.#random;
     if (this.clockErrorMs > this.aheadMs) this.#appendTimeJump();
-    if (this.leadMs !== this.aheadMs - this.clockErrorMs && random.chance(0.5)) this.#appendClockLead();
+    if (this.leadMs !== this.aheadMs - this.clockErrorMs && random.chance(0.5)) this.#appendCalendarOffset();
     else if (this.marker !== null && random.chance(0.6)) this.#closeMarker(this.marker);
     else if (this.poison !== null && random.chance(0.3)) this.#skipPoison(this.poison);
     else if (this.poison === null && this.marker === null && random.chance(0.01))
@@ -183,8 +183,9 @@ export class ModelLog {
     this.#append(EntryKind.tick, payload, this.#nextEpoch());
   }
 
-  #appendClockLead(): void {
-    // The payload of this tick has 8 bytes each for a jump of time, the new lead and the previous lead.
+  #appendCalendarOffset(): void {
+    // The payload of this tick has 8 bytes each for a jump of time, the new calendar offset and the previous
+    // offset.
     const payload = new Uint8Array(24);
     writeSafeInteger(new DataView(payload.buffer), 16, this.leadMs);
     this.leadMs = this.aheadMs - this.clockErrorMs;

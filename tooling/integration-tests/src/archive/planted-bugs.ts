@@ -278,19 +278,19 @@ export const BUGS: readonly Bug[] = [
       symptom: /a time restores the wrong state/,
     },
     'dated-at-upload': {
-      what: 'Entries are dated with the calendar lead at their upload',
+      what: 'Entries are dated with the calendar offset at their upload',
       seed: 8,
       marks: { 'lead-at-entry': 'this.leadMs()' },
       symptom: /wrong time|a time restores the wrong state/,
     },
     'previous-lead-ignored': {
-      what: 'Entries before a change of the calendar lead are dated with the new lead',
+      what: 'Entries before a change of the calendar offset are dated with the new offset',
       seed: 120,
       marks: { 'lead-before-tick': 'next.leadMs' },
       symptom: /wrong time|a time restores the wrong state/,
     },
     'lead-from-clock-status': {
-      what: 'A leader dates its entries without the calendar lead',
+      what: 'A leader dates its entries without the calendar offset',
       seed: 129,
       marks: { 'applied-lead': '0' },
       symptom: /wrong time|a time restores the wrong state/,

@@ -361,17 +361,18 @@ function mayRepeatInGap(
     const gap = (next ? [own] : allLogs).flatMap(({ points }) =>
       points.slice(to.index, (next ?? history.end).index),
     );
-    const leadMs = clockLeadOf(own.at(to.index) as LogPoint);
+    const leadMs = calendarOffsetOf(own.at(to.index) as LogPoint);
     return (
       time <= to.time &&
-      gap.map(clockLeadOf).some((each) => each > leadMs && to.time - (each - leadMs) <= time)
+      gap.map(calendarOffsetOf).some((each) => each > leadMs && to.time - (each - leadMs) <= time)
     );
   });
 }
 
 /**
- * Returns true if the point lies in a gap of the archived log in which steps of the clock cancel each other: its lead is below or above those
- * of both ends, and neither of those leads puts `time` into the gap. Nothing then shows that the clock was right in between.
+ * Returns true if the point lies in a gap of the archived log in which steps of the clock cancel each other:
+ * its calendar offset is below or above those of both ends, and neither of those leads puts `time` into the
+ * gap. Nothing then shows that the clock was right in between.
  */
 async function isHiddenInGap(
   { history, logs }: ListedHistory,
@@ -387,14 +388,14 @@ async function isHiddenInGap(
   const after = dated.findIndex(({ entry }) => entry.index >= point.entry.index);
   const [start, end] = [dated[after - 1], dated[after]];
   if (!start || !end || end === point) return false;
-  const leads = [start, end].map(clockLeadOf);
+  const leads = [start, end].map(calendarOffsetOf);
   return (
-    leads.every((leadMs) => leadMs > clockLeadOf(point) && time >= end.entry.stamp - leadMs) ||
-    leads.every((leadMs) => leadMs < clockLeadOf(point) && time < start.entry.stamp - leadMs)
+    leads.every((leadMs) => leadMs > calendarOffsetOf(point) && time >= end.entry.stamp - leadMs) ||
+    leads.every((leadMs) => leadMs < calendarOffsetOf(point) && time < start.entry.stamp - leadMs)
   );
 }
 
-function clockLeadOf({ entry, calendarTime }: LogPoint): number {
+function calendarOffsetOf({ entry, calendarTime }: LogPoint): number {
   return entry.stamp - calendarTime;
 }
 

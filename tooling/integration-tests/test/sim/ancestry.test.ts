@@ -234,7 +234,7 @@ it('a replica whose machine has failed keeps its ancestry, so that the applied e
   await expect(ancestryOf(group).appendEntry(signal)).rejects.toThrow('has stopped applying');
 });
 
-it('a group logs no lead until it needs dates, and dates nothing before that lead is applied', async () => {
+it('a group logs no calendar offset until it needs dates, and dates nothing before that offset is applied', async () => {
   const cluster = await tallyCluster({ size: 1 }).ready();
   const before = await agreedAncestry(cluster);
   await stepClocks(cluster, -MINUTE_MS);

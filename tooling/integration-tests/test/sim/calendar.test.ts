@@ -20,7 +20,7 @@ function setClocks(cluster: KvCluster, aheadMs: number, ids = cluster.ids): void
   for (const id of ids) cluster.sim.node(id).wall.offset = aheadMs;
 }
 
-function leadMinutes({ running }: KvCluster): number[] {
+function offsetMinutes({ running }: KvCluster): number[] {
   return running.map(({ group }) => Math.round((group.status().clock.leadMs ?? 0) / MINUTE_MS));
 }
 
@@ -42,7 +42,7 @@ describe.each([1, 3])('calendar time with %i voters', (size) => {
     const before = cluster.member('n1').group.time ?? Number.NaN;
     setClocks(cluster, 0);
     await cluster.sim.runFor(2_000);
-    expect(leadMinutes(cluster)).toEqual(all(120));
+    expect(offsetMinutes(cluster)).toEqual(all(120));
     const { clock } = cluster.member('n1').group.status();
     expect(clock.groupTime).toBeGreaterThan(before);
     expect(Math.abs(clock.aheadMs ?? Number.NaN)).toBeLessThan(100);
@@ -62,7 +62,7 @@ describe.each([1, 3])('calendar time with %i voters', (size) => {
       await Promise.all(cluster.ids.map((id) => cluster.boot(id)));
       expect(await ttlOfDate(cluster, cluster.member('n1'))).toBe(60);
       await cluster.converge();
-      expect(leadMinutes(cluster)).toEqual(all(minutes));
+      expect(offsetMinutes(cluster)).toEqual(all(minutes));
     }
   });
 });
@@ -93,7 +93,7 @@ describe('calendar time', () => {
     cluster.kill(cluster.others(leader)[0]?.id ?? '');
     setClocks(cluster, -cluster.sim.wallStart, [leader.id]);
     await cluster.sim.runFor(15_000);
-    expect(leadMinutes(cluster)).toEqual([0, 0]);
+    expect(offsetMinutes(cluster)).toEqual([0, 0]);
   });
 
   it('is the same on a node that has started long before the leader', async () => {
@@ -111,7 +111,7 @@ describe('calendar time', () => {
       expect(Math.abs(group.status().clock.aheadMs ?? Number.NaN)).toBeLessThan(300);
   });
 
-  it('logs each lead with the one that it replaces, across leaders', async () => {
+  it('logs each calendar offset with the one that it replaces, across leaders', async () => {
     const cluster = await clusterWithClockLead(3);
     for (const aheadMs of [HOUR_MS, 0, 2 * HOUR_MS]) {
       const { id } = await cluster.untilLeader();
@@ -129,7 +129,7 @@ describe('calendar time', () => {
     expect(changes.map(({ previousMs }) => previousMs)).toEqual([0, ...leads.slice(0, -1)]);
   });
 
-  it('logs no lead when the clocks are set forward one after the other', async () => {
+  it('logs no calendar offset when the clocks are set forward one after the other', async () => {
     const cluster = await new KvCluster().ready();
     const leader = await cluster.untilLeader();
     const changes = vi.spyOn(leader.machine, 'setCalendarLead');
@@ -161,13 +161,13 @@ describe('calendar time', () => {
     for (const id of cluster.ids) {
       await cluster.sim.runFor(2_000);
       expect(storedMinutes()).toEqual([0, 0, 0]);
-      expect(leadMinutes(cluster)).toEqual([0, 0, 0]);
+      expect(offsetMinutes(cluster)).toEqual([0, 0, 0]);
       cluster.kill(id);
       await cluster.boot(id);
       await cluster.converge();
     }
     await cluster.sim.runFor(12_000);
     expect(storedMinutes()).toEqual([120, 120, 120]);
-    expect(leadMinutes(cluster)).toEqual([120, 120, 120]);
+    expect(offsetMinutes(cluster)).toEqual([120, 120, 120]);
   });
 });

@@ -2,7 +2,10 @@ import type { SimNode, Simulation } from '@smalti/simulator';
 
 /** The calendar follows corrected clocks within this time, because an idle leader asks for them every ten seconds. */
 export const CALENDAR_SETTLE_MS = 15_000;
-/** Calendar time may be ahead of right clocks by a second and a round trip, because the lead grows only in steps of a second. */
+/**
+ * Calendar time may be ahead of right clocks by a second and a round trip, because the calendar offset grows
+ * only in steps of a second.
+ */
 const MAX_CALENDAR_AHEAD_MS = 1_200;
 
 /** Sets the wall clocks of the hosts, and remembers when any was wrong. All times are virtual time. */

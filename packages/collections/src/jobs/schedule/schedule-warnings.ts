@@ -62,7 +62,7 @@ export class ScheduleWarnings {
   readonly #spec: Spec;
   /** The firing in flight, and whether its result reports what it did. */
   #firing: { readonly plan: FiringPlan; readonly isReported: boolean } | null = null;
-  #warnedLeadMs = 0;
+  #warnedOffsetMs = 0;
   #backlogLimit = PILED_UP_RUNS;
   /** The group times of the last firings that found piled-up runs, and an overlap. */
   #backlogSeenAt = Number.NEGATIVE_INFINITY;
@@ -81,8 +81,8 @@ export class ScheduleWarnings {
 
   corrected(correction: Correction, leadMs: number, now: number): void {
     const text = correctionText(correction, now);
-    if (text === null || leadMs === this.#warnedLeadMs) return;
-    this.#warnedLeadMs = leadMs;
+    if (text === null || leadMs === this.#warnedOffsetMs) return;
+    this.#warnedOffsetMs = leadMs;
     this.#warn(text);
   }
 

@@ -86,8 +86,8 @@ export class Scheduler {
   }
 
   /**
-   * The local state may be behind, and lack the lead. A declaration whose first occurrence is in the past changes no record, and returns the
-   * current view.
+   * The local state may be behind, and lack the calendar offset. A declaration whose first occurrence is in
+   * the past changes no record, and returns the current view.
    */
   #firstDeclaration(signal: AbortSignal): KvPlainCommand | Promise<KvPlainCommand> {
     const declaration = this.#buildDeclaration([0, 0]);

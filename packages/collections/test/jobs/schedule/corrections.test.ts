@@ -138,7 +138,7 @@ describe('beside a process of release 0.3.0', () => {
     expect([await group.runFor(2), await group.runFor(2)]).toEqual([[], [6, 7]]);
   });
 
-  it.each([2, 5])('that process catches up once if it joins when the lead is %i hours', async (hours) => {
+  it.each([2, 5])('that process catches up once if it joins when the calendar offset is %i hours', async (hours) => {
     const group = new Group(hours * HOUR_MS);
     group.setClocks(0);
     group.start();

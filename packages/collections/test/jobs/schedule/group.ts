@@ -24,7 +24,7 @@ export class Group extends LockHarness {
   setClocks(aheadMs: number): void {
     const leadMs = this.time - (START + Math.floor(this.sim.now) + aheadMs);
     if (leadMs < 0) this.jump(-leadMs);
-    if (leadMs > 0 || this.machine.leadMs > 0) this.setLead(Math.max(0, leadMs));
+    if (leadMs > 0 || this.machine.leadMs > 0) this.setCalendarOffset(Math.max(0, leadMs));
   }
 
   start(expression: string | Interval = '* * * * *', options: ScheduleOptions = {}): Process {

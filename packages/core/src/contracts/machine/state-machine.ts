@@ -178,12 +178,14 @@ export interface StateMachine<Command, Query, Result> {
   timeJumped?(ms: number, context: ApplyContext): void;
 
   /**
-   * Returns the *lead*, which is how far group time is ahead of calendar time. The result must be the value that `setCalendarLead` stored
-   * last, or 0 before its first call. Return null if the state machine does not use calendar time at `version`, the active version.
+   * Returns the *calendar offset* (the "lead"), which is how far group time is ahead of calendar time. The
+   * result must be the value that `setCalendarLead` stored last, or 0 before its first call. Return null if
+   * the state machine does not use calendar time at `version`, the active version.
    *
-   * Implement this method and `setCalendarLead` if the state machine handles dates. Group time never goes back, so it stays ahead of calendar
-   * time after the voters' clocks are set back. `context.time` minus the lead is calendar time, which follows the clocks of a majority of the
-   * voters in both directions.
+   * Implement this method and `setCalendarLead` if the state machine handles dates. Group time never goes
+   * back, so it stays ahead of calendar time after the voters' clocks are set back. `context.time` minus the
+   * calendar offset is calendar time, which follows the clocks of a majority of the voters in both
+   * directions.
    *
    * The runtime calls this method often, between commands. It must be cheap, and must not throw.
    */
@@ -191,7 +193,7 @@ export interface StateMachine<Command, Query, Result> {
 
   /**
    * Stores how far group time is ahead of calendar time, in milliseconds. It is called before the `tick` of an entry in which the leader has
-   * logged a new lead. The lead is replicated state, so snapshots must include it.
+   * logged a new calendar offset. The offset is replicated state, so snapshots must include it.
    */
   setCalendarLead?(ms: number, context: ApplyContext): void;
 

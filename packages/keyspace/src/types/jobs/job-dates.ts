@@ -1,5 +1,5 @@
 import type { Database } from '../../operation/database.ts';
-import { calendarTime, loggedLead } from '../../operation/system/calendar.ts';
+import { calendarTime, loggedCalendarOffset } from '../../operation/system/calendar.ts';
 import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
 import { encodeScored } from '../sorted-sets/member.ts';
 import { ALARM_STEP_MS, alarmOf, firstAlarm, setAlarm } from './alarms.ts';
@@ -10,9 +10,10 @@ import type { StoredQueue } from './stored-queue.ts';
 const NEVER = Number.POSITIVE_INFINITY;
 
 /**
- * The dates of a queue's delayed jobs. A job's due time is its date plus the lead of group time over the calendar at its put. That is too
- * late once the lead has shrunk, as it does in every outage of the whole group. So from state machine version 6 the date is kept too, and
- * the due time is brought forward when the calendar reaches the date. A lead that grows delays no job, and without a lead no date is needed.
+ * The dates of a queue's delayed jobs. A job's due time is its date plus the calendar offset at its put. That
+ * is too late once the offset has shrunk, as it does in every outage of the whole group. So from state
+ * machine version 6 the date is kept too, and the due time is brought forward when the calendar reaches the
+ * date. An offset that grows delays no job, and without an offset no date is needed.
  */
 export class JobDates {
   readonly #system: Database;
@@ -44,7 +45,7 @@ export class JobDates {
   add(id: string, date: number): void {
     const [system, { name }] = [this.#system, this.#queue];
     const isDue = date <= calendarTime(system);
-    if (system.version < 6 || !loggedLead(system) || /* mark: drops-date */ isDue) return;
+    if (system.version < 6 || !loggedCalendarOffset(system) || /* mark: drops-date */ isDue) return;
     this.#dates.set(id, encodeScored(date, null));
     if (date < alarmOf(system, name, 'calendar')) setAlarm(system, name, date, 'calendar');
   }
@@ -79,7 +80,7 @@ export class JobDates {
   }
 
   #groupTimeOf(date: number | undefined): number {
-    return date === undefined ? NEVER : date + (loggedLead(this.#system) ?? 0);
+    return date === undefined ? NEVER : date + (loggedCalendarOffset(this.#system) ?? 0);
   }
 }
 
@@ -87,6 +88,6 @@ export class JobDates {
 export function firstDateAlarm(system: Database): ReturnType<typeof firstAlarm> {
   const alarm = firstAlarm(system, 'calendar');
   if (alarm === null) return null;
-  const due = alarm.at + (loggedLead(system) ?? 0);
+  const due = alarm.at + (loggedCalendarOffset(system) ?? 0);
   return { name: alarm.name, at: due > system.time ? coarseExpiry(due, ALARM_STEP_MS) : due };
 }

@@ -20,7 +20,10 @@ export const QUEUE_PARTS = {
   delayed: ['u', 'zset'],
   /** The ids of the waiting jobs whose score in `jobs` is not the time since which they are due, by that time. It does not affect their order. */
   dueSince: ['O', 'zset'],
-  /** The ids of the jobs that were put for a date while there was a lead, by that date. See `JobDates`. */
+  /**
+   * The ids of the jobs that were put for a date while there was a calendar offset, by that date. See
+   * `JobDates`.
+   */
   dates: ['A', 'zset'],
   /** The ids of the jobs that must start by a time, by that time. See `JobDeadlines`. */
   deadlines: ['D', 'zset'],

@@ -2,7 +2,7 @@ import type { Database } from '../../operation/database.ts';
 import { oneOf, optional, position, text, tuple } from '../../operation/fields.ts';
 import { defineCommand, defineQuery } from '../../operation/operation.ts';
 import { error, type KvResult, NO, YES } from '../../operation/result.ts';
-import { loggedLead } from '../../operation/system/calendar.ts';
+import { loggedCalendarOffset } from '../../operation/system/calendar.ts';
 import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
 import { decodeToken, encodeToken, newToken } from '../../operation/system/token.ts';
 import { declareRight } from '../../operation/touches.ts';
@@ -11,7 +11,7 @@ import { milliseconds, NAME_TOO_LONG } from '../jobs/fields.ts';
 import { MAX_QUEUE_NAME_BYTES } from '../jobs/queue-keys.ts';
 import { StoredQueue } from '../jobs/stored-queue.ts';
 import { INVALID_SPEC, isValidSpec, occurrence, occurrenceRange, scheduleTouches } from './fields.ts';
-import { type Firing, isLeadOutdated, runOccurrence } from './firing.ts';
+import { type Firing, isOffsetOutdated, runOccurrence } from './firing.ts';
 import { DECLARED_ID } from './run-note.ts';
 import {
   corrected,
@@ -77,7 +77,7 @@ export function readDeclarations(queue: StoredQueue): ScheduleView['declarations
 function viewResult(system: Database, queue: StoredQueue, fired?: Fired): KvResult {
   const view: ScheduleView = {
     time: queue.time,
-    leadMs: loggedLead(system) ?? undefined,
+    leadMs: loggedCalendarOffset(system) ?? undefined,
     record: readScheduleRecord(queue),
     declarations: readDeclarations(queue),
     fired,
@@ -170,7 +170,7 @@ function runDeclare({ system }: Database, declaration: Declaration): KvResult {
   const fields = queue.part('schedule');
   if (fields.text(spec) === undefined && fields.size > MAX_DECLARATIONS) return TOO_MANY_DECLARATIONS;
   const token = refreshDeclaration(system, queue, declaration);
-  if (readDeclarations(queue)[0]?.spec === spec && !isLeadOutdated(system, leadMs))
+  if (readDeclarations(queue)[0]?.spec === spec && !isOffsetOutdated(system, leadMs))
     activate(system, queue, token, declaration);
   return viewResult(system, queue);
 }
@@ -192,7 +192,7 @@ function runFire({ system, time }: Database, firing: DeclaredFiring): KvResult {
     found !== null &&
     /* mark: fires-same-revision */ found.revision === revision &&
     /* mark: fires-pending-occurrence */ found.next?.[0] === at &&
-    !isLeadOutdated(system, leadMs);
+    !isOffsetOutdated(system, leadMs);
   if (!isCurrent || at > now || (next !== null && next[0] <= at)) return viewResult(system, queue);
   const { record, fired } = runOccurrence(system, queue, DECLARED_ID, found, firing, now);
   storeRecord(queue, { ...record, next, ...timeBasis(found, leadMs, time) });

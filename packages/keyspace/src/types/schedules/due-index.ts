@@ -1,6 +1,6 @@
 import { contentAt, type Database } from '../../operation/database.ts';
 import { OK } from '../../operation/result.ts';
-import { loggedLead } from '../../operation/system/calendar.ts';
+import { loggedCalendarOffset } from '../../operation/system/calendar.ts';
 import { decodeScore, memberOfOrderKey } from '../../storage/entries/number-text.ts';
 import { textOf } from '../../storage/values/item.ts';
 import { PackedReader, packedText } from '../jobs/packed-text.ts';
@@ -9,17 +9,21 @@ import { encodeScored } from '../sorted-sets/member.ts';
 import { type DueSchedule, MAX_SCHEDULES_PER_ENTRY, type StoredScheduleRecord } from './views.ts';
 
 /*
- * One sorted set orders the stored schedules of all queues by the calendar time at which the leader must look at them. That is a schedule's next
- * occurrence, unless the occurrence has yet to be computed, or its firing was put off.
+ * One sorted set orders the stored schedules of all queues by the calendar time at which the leader must look
+ * at them. That is a schedule's next occurrence, unless the occurrence has yet to be computed, or its firing
+ * was put off.
  *
- * After the calendar has moved back, the next occurrences may lie far ahead. So whenever the lead has changed, a sweep passes over the whole
- * set, a few members in each entry, and makes those due that may need a correction. It also removes the members of large deleted queues.
+ * After the calendar has moved back, the next occurrences may lie far ahead. So whenever the calendar offset
+ * has changed, a sweep passes over the whole set, a few members in each entry, and makes those due that may
+ * need a correction. It also removes the members of large deleted queues.
  */
 
 const INDEX_KEY = '#schedules';
-/** A hash with the lead of the last sweep, and the member at which it continues until it has ended. */
+/**
+ * A hash with the calendar offset of the last sweep, and the member at which it continues until it has ended.
+ */
 const SWEEP_KEY = '#schedulesweep';
-const [LEAD_FIELD, CURSOR_FIELD] = ['lead', 'from'];
+const [OFFSET_FIELD, CURSOR_FIELD] = ['lead', 'from'];
 const MAX_SWEPT_PER_ENTRY = 200;
 
 /** The stored schedules that are due, and the time of the next one. */
@@ -65,7 +69,7 @@ export function dueSchedules(system: Database, now: number, max: number): DueSch
 export function sweep(system: Database): void {
   const from = sweepCursor(system);
   if (from === null) return;
-  const leadMs = loggedLead(system) ?? 0;
+  const leadMs = loggedCalendarOffset(system) ?? 0;
   const now = system.time - leadMs;
   const index = contentAt(system, INDEX_KEY, 'zset');
   const members: (readonly [member: string, dueAt: number])[] = [];
@@ -97,15 +101,15 @@ export function removeFromIndex(system: Database, name: string): void {
 /** Returns the member at which the sweep continues; null if none is needed. */
 function sweepCursor(system: Database): string | null {
   const fields = contentAt(system, SWEEP_KEY, 'hash');
-  if (Number(textOf(fields?.get(LEAD_FIELD) ?? '0')) !== (loggedLead(system) ?? 0)) return '';
+  if (Number(textOf(fields?.get(OFFSET_FIELD) ?? '0')) !== (loggedCalendarOffset(system) ?? 0)) return '';
   const cursor = fields?.get(CURSOR_FIELD);
   return cursor === undefined ? null : textOf(cursor);
 }
 
 function storeSweep(system: Database, cursor: string | null): void {
-  const leadMs = loggedLead(system) ?? 0;
+  const leadMs = loggedCalendarOffset(system) ?? 0;
   system.change(SWEEP_KEY, 'hash', (fields) => {
-    fields.set(LEAD_FIELD, String(leadMs));
+    fields.set(OFFSET_FIELD, String(leadMs));
     if (cursor === null) fields.delete(CURSOR_FIELD);
     else fields.set(CURSOR_FIELD, cursor);
     return OK;

@@ -1,5 +1,5 @@
 import type { Database } from '../../operation/database.ts';
-import { loggedLead } from '../../operation/system/calendar.ts';
+import { loggedCalendarOffset } from '../../operation/system/calendar.ts';
 import { addJobs } from '../jobs/add.ts';
 import { MAX_JOBS_PER_ENTRY } from '../jobs/job-options.ts';
 import { decodeJob, NO_HEADER } from '../jobs/job-record.ts';
@@ -26,9 +26,12 @@ export interface Firing {
   readonly random?: string;
 }
 
-/** Returns true if the process computed its occurrences by a lead that no longer applies. Its command then changes no record. */
-export function isLeadOutdated(system: Database, leadMs: number | undefined): boolean {
-  return leadMs !== undefined && leadMs !== (loggedLead(system) ?? 0);
+/**
+ * Returns true if the process computed its occurrences by a calendar offset that no longer applies. Its
+ * command then changes no record.
+ */
+export function isOffsetOutdated(system: Database, leadMs: number | undefined): boolean {
+  return leadMs !== undefined && leadMs !== (loggedCalendarOffset(system) ?? 0);
 }
 
 /**

@@ -12,7 +12,7 @@ import {
 } from '../../operation/fields.ts';
 import { defineCommand, defineQuery } from '../../operation/operation.ts';
 import { error, type KvError, NO, NONE, YES } from '../../operation/result.ts';
-import { calendarTime, loggedLead } from '../../operation/system/calendar.ts';
+import { calendarTime, loggedCalendarOffset } from '../../operation/system/calendar.ts';
 import { newToken } from '../../operation/system/token.ts';
 import { declareRight, touchesAll } from '../../operation/touches.ts';
 import { textOf } from '../../storage/values/item.ts';
@@ -23,7 +23,7 @@ import { MAX_QUEUE_NAME_BYTES } from '../jobs/queue-keys.ts';
 import { StoredQueue } from '../jobs/stored-queue.ts';
 import { readStoredRecord, setDue, sweep } from './due-index.ts';
 import { INVALID_SPEC, isValidSpec, occurrence, occurrenceRange, scheduleTouches } from './fields.ts';
-import { addRun, isLeadOutdated, runOccurrence } from './firing.ts';
+import { addRun, isOffsetOutdated, runOccurrence } from './firing.ts';
 import { DECLARED_ID } from './run-note.ts';
 import {
   corrected,
@@ -109,7 +109,7 @@ function setSchedule(system: Database, queue: StoredQueue, given: ValueOf<typeof
   if (/* mark: same-stored-spec */ before?.spec === spec && before.skipAfterMs === skipAfterMs)
     return isNewTemplate;
   const { time } = system;
-  const first = { next: null, last: null, leadMs: loggedLead(system) ?? 0, createdAt: time };
+  const first = { next: null, last: null, leadMs: loggedCalendarOffset(system) ?? 0, createdAt: time };
   storeRecord(system, queue, id, {
     ...(before ?? first),
     revision: newToken(system),
@@ -264,7 +264,7 @@ const fireschedules = defineCommand({
   run({ system, time }, { leadMs, moves, firings, delays, bytes }) {
     if (moves.length + firings.length + delays.length > MAX_SCHEDULES_PER_ENTRY) return TOO_MANY_SCHEDULES;
     if (firings.some(({ random }) => random.length !== RANDOM_ID_BYTES)) return INVALID_RANDOM;
-    if (isLeadOutdated(system, leadMs)) return { kind: 'value', value: '[]' };
+    if (isOffsetOutdated(system, leadMs)) return { kind: 'value', value: '[]' };
     const now = time - leadMs;
     sweep(system);
     for (const each of moves) setNextOccurrence(system, leadMs, each);
@@ -358,7 +358,7 @@ const storedschedules = defineQuery({
       payloads.push(payload);
       bytes += payload.length + textOf(item).length + (queue.part('runs').text(id)?.length ?? 0);
     }
-    const page: StoredSchedulePage = { time, leadMs: loggedLead(system) ?? 0, schedules, next };
+    const page: StoredSchedulePage = { time, leadMs: loggedCalendarOffset(system) ?? 0, schedules, next };
     return {
       kind: 'results',
       results: [

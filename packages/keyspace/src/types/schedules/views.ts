@@ -21,7 +21,10 @@ export interface ScheduleRecord {
   readonly last: number | null;
   /** The last occurrence that was enqueued, if `last` was skipped. This field and the following ones exist from machine version 5. */
   readonly lastRun?: number | null | undefined;
-  /** The lead of group time over the calendar by which `next` was computed. It is absent if `declare` or `fire` wrote the record last. */
+  /**
+   * The calendar offset by which `next` was computed. It is absent if `declare` or `fire` wrote the record
+   * last.
+   */
   readonly leadMs?: number | undefined;
   /**
    * The group time at which `declare` or `fire` last wrote a record that once had `leadMs`. It shows that a process of release 0.3.0 shares
@@ -118,7 +121,10 @@ export const MAX_SCHEDULE_VALUE_BYTES = 1024 * 1024;
 
 export interface ScheduleView {
   readonly time: number;
-  /** How far `time` is ahead of calendar time. It is absent until the leader has logged a lead, which needs machine version 5. */
+  /**
+   * How far `time` is ahead of calendar time. It is absent until the leader has logged a calendar offset,
+   * which needs machine version 5.
+   */
   readonly leadMs?: number | undefined;
   readonly record: ScheduleRecord | null;
   /** The declarations that processes have refreshed recently, newest first. `since` is the token that orders them. */

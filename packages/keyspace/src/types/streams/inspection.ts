@@ -11,7 +11,7 @@ import {
   textToken,
 } from '../../operation/reads/nested.ts';
 import { NO_KEY } from '../../operation/result.ts';
-import { loggedLead } from '../../operation/system/calendar.ts';
+import { loggedCalendarOffset } from '../../operation/system/calendar.ts';
 import { readsKey } from '../../operation/touches.ts';
 import { idToken } from './delivery.ts';
 import { entryReply } from './entry.ts';
@@ -105,7 +105,7 @@ const xinfo = defineListQuery({
   touches: readsKey,
   fields: { key: text, full: optional(natural) },
   list(database, { key, full }) {
-    const leadMs = loggedLead(database) ?? 0;
+    const leadMs = loggedCalendarOffset(database) ?? 0;
     return readStream(database, key, (stream) =>
       stream === null ? NO_KEY : nestedListing(() => streamInfoReply(stream, full, leadMs)),
     );

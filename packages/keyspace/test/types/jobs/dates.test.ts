@@ -4,7 +4,7 @@ import { NO_EXTRAS, NO_TERMS } from '../../../src/types/jobs/job-options.ts';
 import { QUEUE_PARTS } from '../../../src/types/jobs/queue-keys.ts';
 
 const name = 'q';
-const LEAD_MS = 1_000_000;
+const OFFSET_MS = 1_000_000;
 /** The dates and their alarm in a checkpoint of machine version 6. Released bytes must never change. */
 const DATE_ITEMS = [
   '0323646174652d616c61726d730000 04030000000000000000',
@@ -15,15 +15,15 @@ const DATE_ITEMS = [
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
-/** A machine that ticks as a leader makes it: at its deadlines, and when the lead changes. */
+/** A machine that ticks as a leader makes it: at its deadlines, and when the calendar offset changes. */
 class Group {
   machine = new KvMachine();
-  time = LEAD_MS + 1_000;
+  time = OFFSET_MS + 1_000;
   readonly version: number;
 
-  constructor(version = 6, leadMs = LEAD_MS) {
+  constructor(version = 6, leadMs = OFFSET_MS) {
     this.version = version;
-    this.setLead(leadMs);
+    this.setCalendarOffset(leadMs);
   }
 
   get deadline(): number {
@@ -54,14 +54,14 @@ class Group {
     return decodeTakenJobs(this.apply({ op: 'takejobs', name, terms: NO_TERMS, count, suspect: false })).jobs;
   }
 
-  setLead(ms: number): void {
+  setCalendarOffset(ms: number): void {
     this.machine.setCalendarLead(ms, this);
     this.machine.tick(this);
   }
 
   /** The calendar advances, while group time stands still. */
   outage(ms: number): void {
-    this.setLead(this.machine.leadMs - ms);
+    this.setCalendarOffset(this.machine.leadMs - ms);
   }
 
   advance(ms: number): void {
@@ -74,7 +74,7 @@ class Group {
   }
 }
 
-describe('a job that is put for a date while group time has a lead', () => {
+describe('a job that is put for a date while there is a calendar offset', () => {
   it.each([
     ['no options', {}],
     ['a priority', { extras: { ...NO_EXTRAS, priority: 3 } }],
@@ -92,13 +92,13 @@ describe('a job that is put for a date while group time has a lead', () => {
   });
 
   it.each([{}, { keys: ['k'] }])(
-    'runs in the order of the dates after an outage that outlasts the lead: %o',
+    'runs in the order of the dates after an outage that outlasts the calendar offset: %o',
     (options) => {
       const group = new Group();
       group.apply({ op: 'configure', name, paused: null, events: null, keyConcurrency: 9, rate: null });
       for (const at of [300_000, 2_000_000, 20_000]) group.put(at, options);
       group.time += 100_000;
-      group.setLead(0);
+      group.setCalendarOffset(0);
       expect(group.take().map(({ value }) => value)).toEqual(['20000', '300000']);
     },
   );
@@ -133,8 +133,8 @@ describe('a job that is put for a date while group time has a lead', () => {
   it('is not postponed by clocks that are set back, nor hastened by clocks that were ahead for a while', () => {
     const group = new Group();
     group.put(60_000);
-    group.setLead(LEAD_MS - 30_000);
-    group.setLead(2 * LEAD_MS);
+    group.setCalendarOffset(OFFSET_MS - 30_000);
+    group.setCalendarOffset(2 * OFFSET_MS);
     group.advance(58_999);
     expect(group.take()).toEqual([]);
     group.advance(1);
@@ -148,7 +148,7 @@ describe('a job that is put for a date while group time has a lead', () => {
     group.put(2_000);
     group.put(60_000, { dedupKeys: ['d'] });
     group.put(null, { dedupKeys: ['d'], replaces: true, delay: 500_000 });
-    group.setLead(LEAD_MS + 10_000);
+    group.setCalendarOffset(OFFSET_MS + 10_000);
     group.advance(1_000);
     const jobs = group.take();
     for (const { id, token } of jobs)
@@ -194,9 +194,9 @@ describe('a job that is put for a date while group time has a lead', () => {
     expect([...new Set(letters)]).toEqual(letters);
   });
 
-  it('stores no date at machine version 5, or without a lead', () => {
+  it('stores no date at machine version 5, or without a calendar offset', () => {
     for (const group of [new Group(5), new Group(6, 0)]) {
-      group.put(5 * LEAD_MS);
+      group.put(5 * OFFSET_MS);
       expect(group.dateItems).toEqual([]);
     }
   });

@@ -3,7 +3,7 @@ import type { SessionPreview } from '@smalti/core/client-session';
 import type { CommandPreparer, MachineFork, PreparationLimits } from '../../api/preparer.ts';
 import type { Driver } from '../../driver/driver.ts';
 import type { ProposalPosition } from '../../engine/io.ts';
-import { decodeCalendarLead } from '../../engine/time/calendar.ts';
+import { decodeCalendarOffset } from '../../engine/time/calendar.ts';
 import { decodeTimeJump } from '../../engine/time/time-jumps.ts';
 import type { Applier } from '../../machine/applier.ts';
 
@@ -71,7 +71,7 @@ export class LogEndFork {
       this.machine.tick(
         this.#applier.createContext(tick.index, tick),
         decodeTimeJump(payload),
-        decodeCalendarLead(payload) ?? undefined,
+        decodeCalendarOffset(payload) ?? undefined,
       );
     }
   }

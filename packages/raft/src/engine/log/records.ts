@@ -37,8 +37,8 @@ interface LeaderFacts {
 export type LogRecord =
   /** An election's entry. `jumpMs` is the step of the clock at the election, even if a tick precedes this entry. */
   | ({ readonly type: 'term'; readonly jumpMs: number } & LeaderFacts)
-  /** A jump of group time, or a new lead, for which the state machine gets no tick. */
-  | { readonly type: 'clock'; readonly jumpMs: number; readonly lead: CalendarLeadChange | null }
+  /** A jump of group time, or a new calendar offset, for which the state machine gets no tick. */
+  | { readonly type: 'clock'; readonly jumpMs: number; readonly offsetChange: CalendarLeadChange | null }
   /** The ancestry at the index `asOf`. It precedes a checkpoint's outcome. */
   | ({ readonly type: 'table'; readonly asOf: number; readonly epochs: readonly Epoch[] } & ClusterFacts)
   /** The switch to the archive's layout 2, which begins the first epoch. */
@@ -52,8 +52,8 @@ export function draftRecord(record: LogRecord): EntryDraft {
   if (record.type === 'switch') writer.varint(record.leadMs).raw(record.random).text(record.host);
   if (record.type === 'table') writeEpochs(writer.varint(record.leadMs).varint(record.asOf), record.epochs);
   if (record.type === 'clock') {
-    writer.varint(record.jumpMs).u8(record.lead === null ? 0 : 1);
-    if (record.lead !== null) writer.varint(record.lead.leadMs).varint(record.lead.previousMs);
+    writer.varint(record.jumpMs).u8(record.offsetChange === null ? 0 : 1);
+    if (record.offsetChange !== null) writer.varint(record.offsetChange.leadMs).varint(record.offsetChange.previousMs);
   }
   return { kind: EntryKind.empty, payload: writer.finish() };
 }
@@ -73,19 +73,19 @@ export function recordOf(entry: Entry, onMalformed?: (error: Error) => void): Lo
 export function leadChangeOf(entry: Entry): CalendarLeadChange | null {
   if (entry.kind === EntryKind.tick) return decodeCalendarLeadChange(payloadOf(entry));
   const record = recordOf(entry);
-  return record?.type === 'clock' ? record.lead : null;
+  return record?.type === 'clock' ? record.offsetChange : null;
 }
 
 function readRecord(reader: ByteReader): LogRecord | null {
   const readCluster = () => ({ cluster: readClusterId(reader), origin: readOrigin(reader) });
   const readLeader = () => ({ random: reader.raw(RECORD_RANDOM_BYTES), host: reader.text() });
-  const readLead = () =>
+  const readOffsetChange = () =>
     reader.u8() === 0 ? null : { leadMs: reader.varint(), previousMs: reader.varint() };
   switch (reader.u8()) {
     case RECORD_TYPES.term:
       return { type: 'term', jumpMs: reader.varint(), ...readLeader() };
     case RECORD_TYPES.clock:
-      return { type: 'clock', jumpMs: reader.varint(), lead: readLead() };
+      return { type: 'clock', jumpMs: reader.varint(), offsetChange: readOffsetChange() };
     case RECORD_TYPES.table:
       return {
         type: 'table',

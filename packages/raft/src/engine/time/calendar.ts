@@ -6,20 +6,26 @@ import { groupTime } from './group-time.ts';
 import { JUMP_BYTES } from './time-jumps.ts';
 
 /*
- * Group time never goes back, so it stays ahead after clocks that were ahead are corrected. Calendar time is group time minus a logged
- * lead, and follows the clocks of a majority of all voters in both directions. Any two majorities share a voter, so the conditions for a
- * larger and for a smaller lead never hold together.
+ * Group time never goes back, so it stays ahead after clocks that were ahead are corrected. Calendar time is
+ * group time minus a logged offset, and follows the clocks of a majority of all voters in both directions.
+ * Any two majorities share a voter, so the conditions for a larger and for a smaller offset never hold
+ * together.
  */
 
-/** The lead grows only by this much or more, so that a group with ordinary clocks never has one. */
+/**
+ * The calendar offset grows only by this much or more, so that a group with ordinary clocks never has one.
+ */
 const MIN_GROWTH_MS = 1_000;
-/** Group time loses one part in 8,192 while it is ahead, so the lead shrinks by this much about twice an hour. */
+/**
+ * Group time loses one part in 8,192 while it is ahead, so the calendar offset shrinks by this much about
+ * twice an hour.
+ */
 const MIN_SHRINKAGE_MS = 250;
 /** A voter whose last clock reading is older than this counts as silent. */
 const MAX_READING_AGE_MS = 10_000;
 /** A clock that shows a date before 2020 has not been set, and counts as silent. */
 const MIN_WALL_MS = Date.UTC(2020, 0);
-const LEAD_BYTES = 8;
+const OFFSET_BYTES = 8;
 
 /**
  * Records a voter's wall clock, which the voter read between `askedAt` and now. The two bounds keep a delayed reply from looking like a
@@ -35,11 +41,15 @@ export function recordClockBounds(
   else clocks.bounds.set(peer, { min: wall - now, max: wall - askedAt, at: askedAt });
 }
 
-/** Returns the lead that this leader must log in place of `leadMs`, or null if `leadMs` is right or no majority shows otherwise. */
-export function dueCalendarLead(core: Core, now: number, wall: number, leadMs: number): number | null {
+/**
+ * Returns the calendar offset that this leader must log in place of `leadMs`, or null if `leadMs` is right or
+ * no majority shows otherwise.
+ */
+export function dueCalendarOffset(core: Core, now: number, wall: number, leadMs: number): number | null {
   if (core.role !== 'leader') return null;
   const time = groupTime(core, now, wall);
-  // This runs in every event loop turn. A lead of 0 is right while no clock at all is far behind group time.
+  // This runs in every event loop turn. A calendar offset of 0 is right while no clock at all is far behind
+  // group time.
   if (leadMs === 0 && time - (now + slowestClockOffset(core, wall - now)) < MIN_GROWTH_MS) return null;
   const own = wall < MIN_WALL_MS ? undefined : { min: wall - now, max: wall - now, at: now };
   const boundsOf = (key: MemberKey): ClockBounds | undefined => {
@@ -65,25 +75,30 @@ function slowestClockOffset({ clocks }: Core, own: number): number {
   return slowest;
 }
 
-/** A change in the *lead*, which is how far group time is ahead of calendar time, in milliseconds. */
+/**
+ * A change in the *calendar offset*, which is how far group time is ahead of calendar time, in milliseconds.
+ */
 export interface CalendarLeadChange {
   readonly leadMs: number;
-  /** The lead before this change. It gives the calendar time of the earlier entries, even if the tick that set that lead is compacted. */
+  /**
+   * The calendar offset before this change. It gives the calendar time of the earlier entries, even if the
+   * tick that set that offset is compacted.
+   */
   readonly previousMs: number;
 }
 
-/** Returns the payload of a tick that sets the lead. It starts with a jump of 0. */
-export function encodeCalendarLead({ leadMs, previousMs }: CalendarLeadChange): Uint8Array {
-  const payload = new Uint8Array(JUMP_BYTES + 2 * LEAD_BYTES);
+/** Returns the payload of a tick that sets the calendar offset. It starts with a jump of 0. */
+export function encodeCalendarOffset({ leadMs, previousMs }: CalendarLeadChange): Uint8Array {
+  const payload = new Uint8Array(JUMP_BYTES + 2 * OFFSET_BYTES);
   const view = new DataView(payload.buffer);
   writeSafeInteger(view, JUMP_BYTES, leadMs);
-  writeSafeInteger(view, JUMP_BYTES + LEAD_BYTES, previousMs);
+  writeSafeInteger(view, JUMP_BYTES + OFFSET_BYTES, previousMs);
   return payload;
 }
 
-/** Returns the lead that a tick's payload sets, in milliseconds; null if it sets none. */
-export function decodeCalendarLead(payload: Uint8Array): number | null {
-  if (payload.length < JUMP_BYTES + LEAD_BYTES) return null;
+/** Returns the calendar offset that a tick's payload sets, in milliseconds; null if it sets none. */
+export function decodeCalendarOffset(payload: Uint8Array): number | null {
+  if (payload.length < JUMP_BYTES + OFFSET_BYTES) return null;
   return readSafeInteger(new DataView(payload.buffer, payload.byteOffset), JUMP_BYTES);
 }
 
@@ -93,8 +108,8 @@ export function decodeCalendarLead(payload: Uint8Array): number | null {
  */
 export function decodeCalendarLeadChange(payload: Uint8Array): CalendarLeadChange | null {
   const [leadMs, previousMs] = [
-    decodeCalendarLead(payload),
-    decodeCalendarLead(payload.subarray(LEAD_BYTES)),
+    decodeCalendarOffset(payload),
+    decodeCalendarOffset(payload.subarray(OFFSET_BYTES)),
   ];
   return leadMs === null || previousMs === null ? null : { leadMs, previousMs };
 }

@@ -19,7 +19,10 @@ const MAX_RATE = 1 + 1 / 64;
 /** Absorbs the rounding of timestamps, and small corrections from the peers' clocks. */
 const SLACK_MS = 4;
 export const JUMP_BYTES = 8;
-/** A tick that begins a term has random bytes after its jump. With one more byte, released nodes would read a lead. */
+/**
+ * A tick that begins a term has random bytes after its jump. With one more byte, released nodes would read a
+ * calendar offset.
+ */
 export const ELECTION_TICK_BYTES = 15;
 /** This bit of the first random byte is set if the clock has stepped. */
 const HAS_STEP_BIT = 1;

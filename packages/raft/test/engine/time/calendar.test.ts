@@ -3,9 +3,9 @@ import { describe, expect, it } from 'vitest';
 import type { Effect } from '../../../src/engine/io.ts';
 import type { Message } from '../../../src/engine/messages.ts';
 import {
-  decodeCalendarLead,
+  decodeCalendarOffset,
   decodeCalendarLeadChange,
-  encodeCalendarLead,
+  encodeCalendarOffset,
 } from '../../../src/engine/time/calendar.ts';
 import { isClockRequestDue } from '../../../src/engine/time/group-time.ts';
 import { decodeTimeJump } from '../../../src/engine/time/time-jumps.ts';
@@ -46,9 +46,9 @@ class Leader extends EngineHarness {
       this.#reply(id, ms === null ? undefined : TRUE_WALL_MS + readAt + ms);
   }
 
-  /** Returns the lead that the leader would log in place of `hours`, in whole minutes. */
+  /** Returns the calendar offset that the leader would log in place of `hours`, in whole minutes. */
   dueMinutes(hours: number): number | null {
-    const due = this.engine.dueCalendarLead(this.now, this.now + this.wallAhead, hours * HOUR_MS);
+    const due = this.engine.dueCalendarOffset(this.now, this.now + this.wallAhead, hours * HOUR_MS);
     return due === null ? null : Math.round(due / 60_000);
   }
 
@@ -64,7 +64,7 @@ class Leader extends EngineHarness {
   }
 }
 
-describe('the lead of group time over calendar time', () => {
+describe('the calendar offset', () => {
   it('follows the clock of a sole voter in both directions', () => {
     const leader = new Leader(0, { voters: ['a'] });
     expect([0, 2, 5].map((hours) => leader.dueMinutes(hours))).toEqual([120, null, 120]);
@@ -138,18 +138,18 @@ describe('the lead of group time over calendar time', () => {
   });
 });
 
-it('a tick has the new and the previous lead after its jump, in eight bytes each', () => {
+it('a tick has the new and the previous calendar offset after its jump, in eight bytes each', () => {
   const sample = Uint8Array.from(Buffer.from('000000000000000000dd6d000000000080ee360000000000', 'hex'));
   const change = { leadMs: 2 * HOUR_MS, previousMs: HOUR_MS };
-  expect(encodeCalendarLead(change)).toEqual(sample);
+  expect(encodeCalendarOffset(change)).toEqual(sample);
   expect([decodeCalendarLeadChange(sample), decodeCalendarLeadChange(sample.subarray(0, 8))]).toEqual([
     change,
     null,
   ]);
   expect([
     decodeTimeJump(sample),
-    decodeCalendarLead(sample),
-    decodeCalendarLead(sample.subarray(0, 8)),
+    decodeCalendarOffset(sample),
+    decodeCalendarOffset(sample.subarray(0, 8)),
   ]).toEqual([0, 2 * HOUR_MS, null]);
 });
 

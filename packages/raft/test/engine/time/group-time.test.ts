@@ -47,7 +47,7 @@ function elected(
 }
 
 /** Returns by how much group time is ahead of the correct wall time. */
-function groupTimeLeadMs(harness: EngineHarness): number {
+function groupTimeAheadMs(harness: EngineHarness): number {
   return (
     harness.engine.groupTime(harness.now, harness.now + harness.wallAhead) -
     TRUE_WALL_MS -
@@ -63,7 +63,7 @@ describe('H18: group time', () => {
     ['that of a voter, which is behind', 0, [-6 * HOUR_MS, 0, 0], FIVE_VOTERS],
   ])('is correct with one wrong clock, %s', (_, own, others, options) => {
     const harness = elected(own, others, options);
-    expect(Math.abs(groupTimeLeadMs(harness))).toBeLessThan(2);
+    expect(Math.abs(groupTimeAheadMs(harness))).toBeLessThan(2);
     const [entry] = persists(harness.step({ type: 'propose', drafts: [DRAFT], writers: [] })).flatMap(
       ({ entries }) => entries,
     );
@@ -72,12 +72,12 @@ describe('H18: group time', () => {
 
   it('follows the leader among peers of a release that sends no clock', () => {
     const harness = elected(HOUR_MS, [null]);
-    expect(groupTimeLeadMs(harness)).toBe(HOUR_MS);
+    expect(groupTimeAheadMs(harness)).toBe(HOUR_MS);
     // The error of a single clock becomes permanent only once an entry is written with that time.
     expect(harness.engine.timeToAnnounce(harness.now, harness.now + harness.wallAhead)).toBeNull();
     harness.wallAhead = TRUE_WALL_MS;
     harness.tick();
-    expect(groupTimeLeadMs(harness)).toBeGreaterThan(HOUR_MS - 100);
+    expect(groupTimeAheadMs(harness)).toBeGreaterThan(HOUR_MS - 100);
   });
 
   it('continues from the last leader’s time if clocks are behind', () => {
@@ -88,7 +88,7 @@ describe('H18: group time', () => {
     expect(harness.engine.knowsTime(harness.now)).toBe(true);
     harness.winElection();
     harness.now = received + 100_000;
-    expect(Math.abs(groupTimeLeadMs(harness))).toBeLessThan(50);
+    expect(Math.abs(groupTimeAheadMs(harness))).toBeLessThan(50);
   });
 
   it('queries the peers immediately when the leader’s clock jumps, and periodically while it is ahead', () => {
@@ -101,7 +101,7 @@ describe('H18: group time', () => {
     harness.wallAhead += HOUR_MS;
     const effects = harness.advanceBy(1);
     expect(messagesTo(effects, 'b').map(({ type }) => type)).toContain('heartbeat');
-    expect(Math.abs(groupTimeLeadMs(harness))).toBeLessThan(50);
+    expect(Math.abs(groupTimeAheadMs(harness))).toBeLessThan(50);
   });
 });
 
@@ -118,18 +118,18 @@ describe('the estimate of a follower', () => {
     const harness = new EngineHarness({ lastStamp: TRUE_WALL_MS });
     harness.now = 5_000;
     announce(harness, 2, -3_000);
-    expect(groupTimeLeadMs(harness)).toBe(-3_000);
+    expect(groupTimeAheadMs(harness)).toBe(-3_000);
     announce(harness, 3, -6_000);
-    expect(groupTimeLeadMs(harness)).toBe(-5_000);
+    expect(groupTimeAheadMs(harness)).toBe(-5_000);
   });
 
   it('goes back at the first heartbeat of a term that has a time', () => {
     const harness = new EngineHarness();
     announce(harness, 2, 3_000);
     harness.receive('c', heartbeat(3));
-    expect(groupTimeLeadMs(harness)).toBe(3_000);
+    expect(groupTimeAheadMs(harness)).toBe(3_000);
     announce(harness, 3, 0);
-    expect(groupTimeLeadMs(harness)).toBe(0);
+    expect(groupTimeAheadMs(harness)).toBe(0);
   });
 
   it('is not set back by a late heartbeat, nor changed by a deposed leader', () => {
@@ -139,15 +139,16 @@ describe('the estimate of a follower', () => {
     announce(harness, 3, -800);
     announce(harness, 2, -3_000);
     announce(harness, 2, 3_000);
-    expect(Math.abs(groupTimeLeadMs(harness))).toBeLessThan(3);
+    expect(Math.abs(groupTimeAheadMs(harness))).toBeLessThan(3);
   });
 
   it('gains nothing on a leader whose monotonic clock is slower', () => {
     const harness = new EngineHarness();
-    // The leader's group time runs slow by 122 parts per million because of a lead, and by 100 more because of its clock.
+    // The leader's group time runs slow by 122 parts per million because of a calendar offset, and by 100
+    // more because of its clock.
     const leaderAheadMs = () => -222e-6 * harness.now;
     for (; harness.now < HOUR_MS; harness.now += 10_000) announce(harness, 2, leaderAheadMs());
-    expect(Math.abs(groupTimeLeadMs(harness) - leaderAheadMs())).toBeLessThan(3);
+    expect(Math.abs(groupTimeAheadMs(harness) - leaderAheadMs())).toBeLessThan(3);
   });
 });
 
@@ -175,7 +176,7 @@ describe('a jump of group time', () => {
       session: 0,
       clock: TRUE_WALL_MS + harness.now,
     } as Message);
-    expect(Math.abs(groupTimeLeadMs(harness))).toBeLessThan(2);
+    expect(Math.abs(groupTimeAheadMs(harness))).toBeLessThan(2);
     return harness;
   }
 
@@ -191,7 +192,7 @@ describe('a jump of group time', () => {
   it('is logged in a record, and not in a tick, for a machine without leases', () => {
     const effects = lagThenCatchUp({}).step({ type: 'propose', drafts: [DRAFT], writers: [] });
     const records = persists(effects).flatMap(({ entries }) => entries.map((entry) => recordOf(entry)));
-    expect(records).toEqual([{ type: 'clock', jumpMs: expect.closeTo(7_000, -1), lead: null }, null]);
+    expect(records).toEqual([{ type: 'clock', jumpMs: expect.closeTo(7_000, -1), offsetChange: null }, null]);
   });
 
   it('is not logged while time runs normally, even with many entries per millisecond', () => {

@@ -104,7 +104,7 @@ export const DATA_BUGS: readonly Bug[] = [
   }),
   ...bugsFor(archiveSeed('beside', { isPaged: false, origin: 'new' }), /ms off the clocks of a majority/, {
     'service-logs-no-lead': {
-      what: 'A service logs no lead, so its backups are dated by group time',
+      what: 'A service logs no calendar offset, so its backups are dated by group time',
       file: 'packages/raft/src/driver/driver.ts',
       find: 'if (leadMs !== null) return { leadMs, previousMs };',
       replace: '',

@@ -194,7 +194,7 @@ export const JOB_BUGS: readonly Bug[] = [
   }),
   ...bugsFor(forced(['dated-jobs'], ['outage']), /^jobs-run-at-their-date:.*still delayed/, {
     'date-is-converted-once': {
-      what: 'A job keeps the group time of its date when the lead shrinks',
+      what: 'A job keeps the group time of its date when the calendar offset shrinks',
       marks: { 'drops-date': 'true' },
     },
   }),

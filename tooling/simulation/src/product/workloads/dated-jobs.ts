@@ -4,8 +4,11 @@ import type { Workload } from '../plan.ts';
 import { CALENDAR_SETTLE_MS } from '../wall-clocks.ts';
 import { MAX_RECOVERY_MS } from '../world.ts';
 
-/** The lead outlasts the outages of most runs, and is too small to make a schedule miss an occurrence. */
-const LEAD_MS = 120_000;
+/**
+ * The calendar offset outlasts the outages of most runs, and is too small to make a schedule miss an
+ * occurrence.
+ */
+const OFFSET_MS = 120_000;
 /** The jobs that are put before the faults have their dates at this interval. */
 const INTERVAL_MS = 4_000;
 const JOBS_BEFORE_FAULTS = 20;
@@ -35,7 +38,7 @@ export const workload: Workload = {
     /** The acknowledged jobs, and the ids of all that have started. */
     const [jobs, started] = [new Map<string, DatedJob>(), new Set<string>()];
     const unstarted = () => [...jobs].filter(([id]) => !started.has(id));
-    let [lastOutageAt, hasLead] = [0, false];
+    let [lastOutageAt, hasCalendarOffset] = [0, false];
 
     const put = async (app: App, inMs: number): Promise<void> => {
       const job = { runAt: Math.ceil(world.wallNow + inMs), putAt: sim.now };
@@ -69,9 +72,9 @@ export const workload: Workload = {
       },
       async prepare() {
         await calm.recover();
-        await pushGroupTimeAhead(cluster, LEAD_MS);
+        await pushGroupTimeAhead(cluster, OFFSET_MS);
         await world.sleep(CALENDAR_SETTLE_MS);
-        hasLead = true;
+        hasCalendarOffset = true;
         const app = cluster.pickApp();
         await Promise.all(
           Array.from({ length: JOBS_BEFORE_FAULTS }, (_, i) => app.attempt(put(app, (i + 1) * INTERVAL_MS))),
@@ -89,7 +92,7 @@ export const workload: Workload = {
           app.loop(
             () => cluster.scalePause(3_000),
             () =>
-              hasLead && app.random.chance(0.2) ? put(app, app.random.between(0, 20_000)) : checkOverdue(app),
+              hasCalendarOffset && app.random.chance(0.2) ? put(app, app.random.between(0, 20_000)) : checkOverdue(app),
           ),
         ]),
       check: (app) =>
