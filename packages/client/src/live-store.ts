@@ -1,3 +1,8 @@
+/*
+ * This file wraps a service's live query in a *store*, from which a web page reads the newest result, as with
+ * React's `useSyncExternalStore`. Equal queries share one store, and its query runs only while the store has
+ * listeners.
+ */
 import { badOption } from '@smalti/collections/backend';
 import {
   backoffMs,

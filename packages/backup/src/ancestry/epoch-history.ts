@@ -1,12 +1,16 @@
 import type { ArchivedCheckpoint, Generation, LogPoint } from '../archive/layout.ts';
 import type { Segment } from '../archive/log-layout.ts';
-import type { HistoryPart, LogRun } from '../download/history-part.ts';
+import type { ContiguousLog, HistoryPart } from '../download/history-part.ts';
 import type { Bridge, ObjectListing, OldLayoutEnd } from './epoch-objects.ts';
 import { continuesFrom, joinSegments, type Line } from './lines.ts';
 
 const NAME_DIGITS = 8;
 
-/** One history in layout 2: a line, and the objects that it contains. */
+/**
+ * Presents one history of an archive in layout 2 to restores and listings. From all objects of the cluster,
+ * it selects those that lie on the history's {@link Line}, which is its chain of epochs. The history is named
+ * after the first digits of its last epoch's id.
+ */
 export class EpochHistory implements HistoryPart {
   readonly name: string;
   readonly line: Line;
@@ -37,7 +41,10 @@ export class EpochHistory implements HistoryPart {
     return branch === undefined ? null : { index: branch.first - 1, time: branch.time - branch.leadMs };
   }
 
-  /** The name of an earlier epoch selects the history that stayed in it longest. After a tie it selects several. */
+  /**
+   * Returns true if `name` selects this history. The name changes with each epoch, so the name of an earlier
+   * epoch stays valid: it selects the history that stayed in that epoch longest, or several after a tie.
+   */
   isNamed(name: string): boolean {
     const { line, others } = this;
     return (
@@ -54,7 +61,7 @@ export class EpochHistory implements HistoryPart {
     return { index, time: time - leadMs };
   }
 
-  runs(checkpoints: readonly ArchivedCheckpoint[], storage: 'warm' | 'any'): LogRun[] {
+  contiguousLogs(checkpoints: readonly ArchivedCheckpoint[], storage: 'warm' | 'any'): ContiguousLog[] {
     const warm = this.segments.filter(({ isCold }) => !isCold);
     // A restore takes the last run that fits, so it avoids a cold segment whose entries were uploaded again.
     return (storage === 'warm' ? [warm] : [this.segments, warm]).flatMap(joinSegments).map((segments) => ({

@@ -23,7 +23,13 @@ import { findHistories, Line, objectsOf, type Placed } from './lines.ts';
 /** A new leader deletes nothing for this long. If it is a copy, the original sees its epoch within a minute, and archives an entry. */
 const DELETE_AFTER_MS = 300_000;
 
-/** Stores the epochs of a leader's log, and compares its line with the other lines in the archive. */
+/**
+ * Uploads the epochs of a leader's log to the archive, and compares them with the epochs that are already
+ * there. The comparison shows whether a copy of the cluster writes to the same archive.
+ *
+ * An epoch is stored before any checkpoint or segment that names it. Retention may delete only the objects
+ * that lie on this leader's {@link Line} (its chain of epochs) and on no other.
+ */
 export class EpochKeeper implements HistoryKeeper {
   readonly layout = 2;
   replacesOldLayout = false;
@@ -157,7 +163,10 @@ export class EpochKeeper implements HistoryKeeper {
     );
   }
 
-  /** It uses the listing of the last `answerOthers`. */
+  /**
+   * Returns true if the archive has lost epochs or gained a second history since the last `update`. It uses
+   * the listing of the last `answerOthers`.
+   */
   async hasChanged(_signal: AbortSignal, segments: readonly string[]): Promise<boolean> {
     const line = this.ownLine();
     if (this.#lastUpdate === null || line === null) return false;

@@ -12,7 +12,14 @@ import { describeGap, type LogSource, uploadSegment } from '../upload/segment-up
 import type { EpochKeeper } from './epoch-keeper.ts';
 import { continuesFrom, joinSegments, type Line } from './lines.ts';
 
-/** Uploads applied entries in layout 2. Its members mean the same as those of `LogUploader`. */
+/**
+ * Uploads a leader's applied log entries to an archive in layout 2, as segments. It continues where the
+ * archived log of its own history ends, and uploads lost entries again while the local log still has them. If
+ * it cannot, it reports a `gap`.
+ *
+ * A segment never spans two epochs, and its epoch is stored first. The public members are documented in
+ * `LogUploader`, which does the same job for layout 1.
+ */
 export class EpochLogUploader {
   uploadedSegments = 0;
   uploadedEntryBytes = 0;
@@ -24,7 +31,7 @@ export class EpochLogUploader {
   #checkpoints: readonly ArchivedCheckpoint[] = [];
   #segments: Segment[] = [];
   /** The archive has every entry after `from` up to `last`, where the next upload continues. */
-  #run: { readonly from: number; last: number } | null = null;
+  #archivedRange: { readonly from: number; last: number } | null = null;
   /** The request for a listing, with the checkpoints that serve its first attempt. */
   #refresh: { listed: readonly ArchivedCheckpoint[] | null } | null = { listed: null };
   /**
@@ -40,7 +47,7 @@ export class EpochLogUploader {
   }
 
   get restorableIndex(): number | null {
-    return this.#newestStart() === undefined ? null : (this.#run?.last ?? null);
+    return this.#newestUsableCheckpoint() === undefined ? null : (this.#archivedRange?.last ?? null);
   }
 
   refresh(listed: readonly ArchivedCheckpoint[] | null = null): void {
@@ -59,8 +66,9 @@ export class EpochLogUploader {
       for (;;) {
         const line = await this.#keeper.storeEpochs(signal);
         if (line === null) return;
-        if (this.#run === null || this.#run.last < this.#baseOf(line)) this.#chooseRun(line, this.#segments);
-        const run = this.#run;
+        if (this.#archivedRange === null || this.#archivedRange.last < this.#lastUnavailableIndex(line))
+          this.#chooseRange(line, this.#segments);
+        const run = this.#archivedRange;
         const epoch = run && run.last < commit ? line.epochAt(run.last + 1) : undefined;
         if (run === null || epoch === undefined) return;
         const read = await log.read(run.last + 1, SEGMENT_BYTES);
@@ -93,13 +101,16 @@ export class EpochLogUploader {
     }
   }
 
-  /** Also answers copies and probes. The result has the segments at the log's end that belong to another history. */
+  /**
+   * Lists the end of the archived log, and repairs it if objects are missing. It also calls
+   * `EpochKeeper.answerOthers`. Returns the ids of the listed segments that belong to another history.
+   */
   async check(signal: AbortSignal): Promise<readonly string[]> {
     await this.#keeper.answerOthers(signal);
     await this.upload(signal);
-    if (this.#run === null) return [];
-    const start = this.#newestStart();
-    const [from, last] = [start?.index ?? this.#run.from, this.#run.last];
+    if (this.#archivedRange === null) return [];
+    const start = this.#newestUsableCheckpoint();
+    const [from, last] = [start?.index ?? this.#archivedRange.from, this.#archivedRange.last];
     const listed = await listSegments(this.#client, 2, this.#source.cluster, signal, [from + 1, last + 1]);
     const line = this.#keeper.ownLine();
     if (line === null) return [];
@@ -139,7 +150,7 @@ export class EpochLogUploader {
       ({ first, last, parent }) => first === next || (parent === line.tip.epoch && last >= next),
     );
     this.#earlyListing = isInTerm ? null : { isArchiveAhead };
-    this.#chooseRun(line, [...earlier, ...own]);
+    this.#chooseRange(line, [...earlier, ...own]);
     if (this.#refresh === request) this.#refresh = null;
   }
 
@@ -148,14 +159,14 @@ export class EpochLogUploader {
    * a local one.
    * @param known the segments that the archive has or once had.
    */
-  #chooseRun(line: Line, known: readonly Segment[]): void {
-    const base = this.#baseOf(line);
+  #chooseRange(line: Line, known: readonly Segment[]): void {
+    const base = this.#lastUnavailableIndex(line);
     const runs = joinSegments(this.#segments);
     const runFrom = (from: number) => ({
       from,
       last: runs.find((run) => continuesFrom(run, from))?.at(-1)?.last ?? from,
     });
-    const end = known.reduce((max, { last }) => Math.max(max, last), this.#run?.last ?? 0);
+    const end = known.reduce((max, { last }) => Math.max(max, last), this.#archivedRange?.last ?? 0);
     // Retention may have deleted the log before the last checkpoint that the uploads have passed.
     const passed = this.#checkpoints.findLastIndex(({ index }) => index <= end);
     const archived = this.#checkpoints.slice(Math.max(0, passed)).map(({ index }) => runFrom(index));
@@ -166,17 +177,17 @@ export class EpochLogUploader {
     const run =
       archived.find(({ last }) => last >= base) ?? local.findLast(({ from }) => from <= end) ?? local[0];
     if (run === undefined) {
-      this.#run = null;
+      this.#archivedRange = null;
       return;
     }
     const reached = archived[0]?.last ?? runs.at(-1)?.at(-1)?.last ?? run.from;
     // Without an archived checkpoint, the log goes on from its end, because the upload of an earlier one may be running.
-    this.#run =
+    this.#archivedRange =
       reached >= base && reached < run.from
         ? { from: (runs.at(-1)?.[0]?.first ?? 1) - 1, last: reached }
         : run;
     const lostAfter = (index: number) => known.find(({ first, last }) => first <= index + 1 && index < last);
-    if (this.#run.from > reached && this.gap === null && end > 0) {
+    if (this.#archivedRange.from > reached && this.gap === null && end > 0) {
       const lost = lostAfter(reached);
       this.gap = lost
         ? describeGap('lost', reached + 1, lost.last)
@@ -187,13 +198,13 @@ export class EpochLogUploader {
   }
 
   /** Returns the last index that cannot be uploaded, because its entry is compacted or its epoch is unknown. */
-  #baseOf(line: Line): number {
+  #lastUnavailableIndex(line: Line): number {
     return Math.max(this.#source.log.base, line.firstIndex - 1);
   }
 
-  /** Returns the newest archived checkpoint from which a restore reaches the end of the run. */
-  #newestStart(): ArchivedCheckpoint | undefined {
-    const run = this.#run;
+  /** Returns the newest archived checkpoint from which a restore reaches the end of `#archivedRange`. */
+  #newestUsableCheckpoint(): ArchivedCheckpoint | undefined {
+    const run = this.#archivedRange;
     return this.#checkpoints.findLast(({ index }) => run !== null && run.from <= index && index <= run.last);
   }
 }

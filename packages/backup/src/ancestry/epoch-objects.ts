@@ -1,5 +1,9 @@
 /*
- * The objects under `v2/<cluster>/` that describe histories. Only an epoch has a meaningful body: its labels, as JSON.
+ * This file builds and parses the keys of the small objects that describe a cluster's histories in layout 2,
+ * and lists the cluster's objects. The keys hold the data, so a listing suffices to read them. Only an epoch
+ * has a meaningful body, which is JSON with the leader's host and the cluster's origin (its *labels*).
+ *
+ * The keys under `v2/<cluster>/` are:
  *
  *   epochs/<id>-<parent or 0>-<first>-<time>-<offset>-<previous offset>-<jump>
  *   epochs/probe-<random>                    asks each running leader for its position

@@ -5,7 +5,11 @@ import type { LogSource } from '../upload/segment-upload.ts';
 /** Uploads go on after this long if the group has not applied an entry that they asked for. */
 const ENTRY_TIMEOUT_MS = 10_000;
 
-/** The writer's access to its group during one term. */
+/**
+ * Gives the writer of an archive access to its Raft group, for one term in which this node leads. The writer
+ * can read the log and its ancestry, check whether an entry belongs to this term, and propose an entry. A
+ * proposal times out, so that a group which cannot commit does not block the uploads.
+ */
 export class GroupAccess {
   readonly source: LogSource;
   readonly ancestry: AncestryPort;

@@ -1,4 +1,12 @@
-/* Epochs form a tree. A line leads from its root to one entry, and a history is a line that no other line contains. */
+/*
+ * This file decides to which history each archived object belongs, in layout 2. Every epoch (a range of
+ * entries from one leader) names its parent, so the epochs of a cluster form a tree, which branches where the
+ * cluster was copied or rolled back.
+ *
+ * A *line* is the path from the root of that tree to one entry, the line's *tip*. An object lies on a line if
+ * the line includes the object's epoch at least up to the object's index. A *history* is a line that no other
+ * line contains.
+ */
 import { type ArchivedCheckpoint, byIndex } from '../archive/layout.ts';
 import type { Segment } from '../archive/log-layout.ts';
 import type { ArchivedEpoch, ObjectListing, Position } from './epoch-objects.ts';
@@ -6,7 +14,7 @@ import type { ArchivedEpoch, ObjectListing, Position } from './epoch-objects.ts'
 /** An object of layout 2, or its position. A segment has the position of its last entry. */
 export type Placed = Position | ArchivedCheckpoint | Segment;
 
-/** The ancestry of one entry. */
+/** A line is the chain of epochs that leads to one log entry. */
 export class Line {
   readonly tip: Position;
   /** The known epochs, oldest first. */

@@ -1,4 +1,10 @@
-/* What a reader needs to know about a history, whichever layout holds it. */
+/*
+ * This file computes which states a restore can reach in a history, which is one unbranched sequence of a
+ * cluster's archived checkpoints and log segments. An archive has two layouts, and a history can have objects
+ * in each. `HistoryPart` is the common view of its objects in one layout.
+ *
+ * A state can be restored if it is a checkpoint, or if segments lead to it from a checkpoint without a gap.
+ */
 import { SmaltiError } from '@smalti/core';
 import {
   type ArchivedCheckpoint,
@@ -17,13 +23,16 @@ export interface RestorableRange {
   readonly logBytes: number;
 }
 
-/** Segments without a gap, in ascending order, and the checkpoints from which a restore can follow them. Segments can overlap. */
-export interface LogRun {
+/**
+ * A contiguous log consists of segments without a gap, and the checkpoints from which a restore can replay
+ * them. The segments are in ascending order, and can overlap.
+ */
+export interface ContiguousLog {
   readonly checkpoints: readonly ArchivedCheckpoint[];
   readonly segments: readonly Segment[];
 }
 
-/** The objects that one history has in one layout. */
+/** A part consists of the checkpoints and log segments that one history has in one layout. */
 export interface HistoryPart {
   /** All generations of the cluster in this layout. */
   readonly generations: readonly Generation[];
@@ -33,15 +42,23 @@ export interface HistoryPart {
   readonly segments: readonly Segment[];
   /** Returns the index and the calendar time of a checkpoint. */
   pointOf(checkpoint: ArchivedCheckpoint): LogPoint;
-  /** Returns the runs of the log, each with those of `checkpoints` that lie on it. */
-  runs(checkpoints: readonly ArchivedCheckpoint[], storage: 'warm' | 'any'): LogRun[];
+  /**
+   * Splits the log at its gaps, and returns each piece with those of `checkpoints` from which it can be
+   * replayed.
+   * @param storage `warm` leaves out the segments in cold storage, which cannot be read at once.
+   */
+  contiguousLogs(checkpoints: readonly ArchivedCheckpoint[], storage: 'warm' | 'any'): ContiguousLog[];
+  /** Returns true if a segment after `index` was uploaded once, and is now missing. */
   hasLostSegmentAfter(index: number): boolean;
 }
 
-/** A checkpoint, or the checkpoints on a run with its segments from the first of them on. */
-type RestorableSpan = LogRun & Pick<RestorableRange, 'from' | 'to'>;
+/**
+ * This range has the objects that restore it: a single checkpoint, or a contiguous log from its first
+ * checkpoint on. It may overlap other ranges.
+ */
+type UnmergedRange = ContiguousLog & Pick<RestorableRange, 'from' | 'to'>;
 
-/** The state at a time. */
+/** A search by calendar time returns the log index of the state at that time. */
 export interface StateAtTime {
   readonly index: number;
   /** The states after which the clock jumped over that time. */
@@ -55,33 +72,36 @@ export function endOfParts(parts: readonly HistoryPart[]): LogPoint {
     .reduce((a, b) => (b.index >= a.index ? b : a));
 }
 
+/** Returns the group time of the last entry or checkpoint. */
 export function lastGroupTimeOf({ checkpoints, segments }: HistoryPart): number {
   return segments.reduce((max, { lastTime }) => Math.max(max, lastTime), checkpoints.at(-1)?.time ?? 0);
 }
 
-export function restorableSpans(
+/** Returns one range for each of `checkpoints`, and one for each contiguous log that continues from them. */
+export function unmergedRanges(
   part: HistoryPart,
   checkpoints: readonly ArchivedCheckpoint[],
   storage: 'warm' | 'any',
-): RestorableSpan[] {
-  const spans: RestorableSpan[] = checkpoints.map((each) => {
+): UnmergedRange[] {
+  const ranges: UnmergedRange[] = checkpoints.map((each) => {
     const point = part.pointOf(each);
     return { from: point, to: point, checkpoints: [each], segments: [] };
   });
-  for (const run of part.runs(checkpoints, storage)) {
-    const [first] = run.checkpoints;
+  for (const log of part.contiguousLogs(checkpoints, storage)) {
+    const [first] = log.checkpoints;
     if (first === undefined) continue;
-    const segments = run.segments.filter(({ last }) => last > first.index);
-    const tip = segments.at(-1);
-    if (tip !== undefined) spans.push({ ...run, from: part.pointOf(first), to: endOf(tip), segments });
+    const segments = log.segments.filter(({ last }) => last > first.index);
+    const lastSegment = segments.at(-1);
+    if (lastSegment !== undefined)
+      ranges.push({ ...log, from: part.pointOf(first), to: endOf(lastSegment), segments });
   }
-  return spans;
+  return ranges;
 }
 
-/** Merges the spans that overlap, and returns the ranges in ascending order. */
-export function mergeSpans(spans: readonly RestorableSpan[]): RestorableRange[] {
+/** Merges the ranges that overlap, and returns the result in ascending order. */
+export function mergeRanges(unmerged: readonly UnmergedRange[]): RestorableRange[] {
   const ranges: RestorableRange[] = [];
-  for (const { from, to, segments } of spans.toSorted((a, b) => byIndex(a.from, b.from))) {
+  for (const { from, to, segments } of unmerged.toSorted((a, b) => byIndex(a.from, b.from))) {
     const last = ranges.at(-1);
     if (last === undefined || from.index > /* mark: range-end */ last.to.index)
       ranges.push({ from, to, logBytes: totalBytes(segments) });

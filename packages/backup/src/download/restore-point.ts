@@ -7,7 +7,10 @@ import { readSegment } from '../archive/segment.ts';
 /** How many segments are fetched at once. */
 const SEGMENTS_PER_BATCH = 8;
 
-/** A state in an archive: a checkpoint, and the entries that lead from it to `index`. */
+/**
+ * Describes one state that can be restored from an archive, and downloads the log entries that it needs. The
+ * state consists of a checkpoint and the entries after it, up to and including `index`.
+ */
 export class RestorePoint {
   /** The checkpoint from which the restore starts. */
   readonly checkpoint: ArchivedCheckpoint;

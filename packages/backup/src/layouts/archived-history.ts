@@ -14,9 +14,9 @@ import {
   endOfParts,
   type HistoryPart,
   lastGroupTimeOf,
-  mergeSpans,
+  mergeRanges,
   type RestorableRange,
-  restorableSpans,
+  unmergedRanges,
 } from '../download/history-part.ts';
 import { RestorePoint, readInOrder } from '../download/restore-point.ts';
 import { UsablePacks } from '../download/usable-packs.ts';
@@ -225,7 +225,7 @@ export class ArchivedHistory {
 
   /** Returns the ranges that can be restored from these checkpoints without cold storage, in ascending order. */
   ranges(checkpoints = this.checkpoints): RestorableRange[] {
-    return mergeSpans(this.#restorableSpans(checkpoints, 'warm'));
+    return mergeRanges(this.#unmergedRanges(checkpoints, 'warm'));
   }
 
   /**
@@ -239,7 +239,7 @@ export class ArchivedHistory {
     signal: AbortSignal,
     checkpoints = this.checkpoints,
   ): Promise<RestorePoint | null> {
-    const stretches = this.#restorableSpans(checkpoints, 'any').sort((a, b) => byIndex(b.to, a.to));
+    const stretches = this.#unmergedRanges(checkpoints, 'any').sort((a, b) => byIndex(b.to, a.to));
     const wanted = target ?? stretches[0]?.to;
     const moment =
       wanted &&
@@ -272,10 +272,10 @@ export class ArchivedHistory {
     return layoutOf(checkpoint) === 1 ? this.#joined.old : this.#joined.current;
   }
 
-  /** A span lies in one layout, so that new objects never need old ones. */
-  #restorableSpans(checkpoints: readonly ArchivedCheckpoint[], storage: 'warm' | 'any') {
+  /** Each range lies in one layout, so that new objects never need old ones. */
+  #unmergedRanges(checkpoints: readonly ArchivedCheckpoint[], storage: 'warm' | 'any') {
     return this.#parts.flatMap((part) =>
-      restorableSpans(
+      unmergedRanges(
         part,
         checkpoints.filter((each) => this.#partOf(each) === part),
         storage,

@@ -1,4 +1,11 @@
-/* Deletes what retention never touches: another history of a cluster, and the objects of layout 1 after the switch. */
+/*
+ * This file plans and runs `smalti forget`, which deletes the backups that retention never touches: an
+ * abandoned history of a cluster, or its objects in layout 1 after the switch to layout 2.
+ *
+ * It deletes no object that another history may need, and refuses a history that is still written. To detect
+ * a writer in layout 2, it stores a *probe* object, which every running leader answers. A writer in layout 1
+ * cannot answer, so its history must have had no upload for eight days.
+ */
 import { type ClusterId, SmaltiError, toHex } from '@smalti/core';
 import type { EpochHistory } from '../ancestry/epoch-history.ts';
 import {
@@ -24,9 +31,9 @@ import { CheckpointDownload } from '../download/checkpoint-download.ts';
 import {
   endOfParts,
   type HistoryPart,
-  mergeSpans,
+  mergeRanges,
   type RestorableRange,
-  restorableSpans,
+  unmergedRanges,
 } from '../download/history-part.ts';
 import { DAY_MS } from '../upload/retention.ts';
 import { listOldObjects } from './location.ts';
@@ -100,7 +107,7 @@ export async function planForget(
     keys: [...keys],
     bytes: sizeOf(keys),
     sharedBytes: sizeOf(new Set(planned.parts.flatMap(keysOf).filter((key) => !keys.has(key)))),
-    ranges: mergeSpans(planned.parts.flatMap((part) => restorableSpans(part, part.checkpoints, 'warm'))),
+    ranges: mergeRanges(planned.parts.flatMap((part) => unmergedRanges(part, part.checkpoints, 'warm'))),
     warnings: await findWarnings(client, cluster, survey, planned, signal),
     async run(stop) {
       const { current } = planned;
@@ -313,7 +320,7 @@ async function selectOldLayout(
   const checkpoints = generations.flatMap((each) => each.checkpoints).filter((each) => !kept.has(each));
   const strayBridges = survey.old
     .flatMap((each) => each.strayBridges)
-    .filter(({ name }) => replaced.some(({ history }) => history.passes(name)));
+    .filter(({ name }) => replaced.some(({ history }) => history.namesCheckpoint(name)));
   return {
     parts: replaced.map(({ history }) => history),
     // The log links the checkpoints to their heir, so it goes after them.

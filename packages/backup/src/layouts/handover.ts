@@ -19,8 +19,13 @@ import { surveyCluster } from './reader.ts';
 const SURVEY_EVERY_MS = 3_600_000;
 
 /**
- * Tracks the move of a history from layout 1 to layout 2. The old log goes on until a new checkpoint is verified, and the new log follows
- * it. Only the end is recorded, so the next leader repeats an unfinished handover.
+ * Moves a cluster's backups from layout 1 of the archive to layout 2, without a moment that cannot be
+ * restored. The leader keeps uploading its log in layout 1 until layout 2 has a verified checkpoint and the
+ * log after it.
+ *
+ * Two kinds of object record the move. A *bridge* names a checkpoint that both layouts know, so that a reader
+ * can join them. An *end* names the entry after which nothing was written in layout 1. A new leader that
+ * finds no end repeats the move. This class also reports when the old objects may be deleted.
  */
 export class Handover {
   /** True while the log must also be uploaded in layout 1. */
@@ -83,7 +88,10 @@ export class Handover {
     return true;
   }
 
-  /** Call it after an upload of the old log. Later checkpoints get a bridge too, because after a gap that log names only those. */
+  /**
+   * Stores a bridge for this checkpoint. Call it after an upload of the log in layout 1. Later checkpoints
+   * get a bridge too, because after a gap that log names only those.
+   */
   async storeBridges(manifest: Manifest, signal: AbortSignal): Promise<void> {
     const { source } = this.#group;
     const later = source.checkpoints().filter(({ anchor }) => anchor.index > manifest.anchor.index);

@@ -1,4 +1,9 @@
-/* One key of layout 2 makes the releases up to 0.6.0 refuse a whole location. So a cluster does not switch while others may need them. */
+/*
+ * These checks decide whether a cluster may start to write layout 2 to an archive location, such as a bucket.
+ * Releases up to 0.6.0 refuse the whole location once it has one key of layout 2. So a cluster does not
+ * switch by itself while another cluster, or a copy of this one, may still write layout 1 there. Its
+ * credentials must also allow the keys of layout 2.
+ */
 import { type ArchiveObject, type ClusterId, type Entry, SmaltiError } from '@smalti/core';
 import { clusterFolder, PLACEHOLDER_BODY } from '../ancestry/epoch-objects.ts';
 import type { ArchiveClient } from '../archive/archive-client.ts';

@@ -1,9 +1,16 @@
-/* Reads both layouts of a cluster, and joins a history of layout 2 with its past in layout 1. */
+/*
+ * This file lists everything that an archive holds of one cluster, groups the objects into histories, and
+ * finds the state of a history at a calendar time.
+ *
+ * A history that began in layout 1 ("old") and went on in layout 2 ("current") is presented as one. The two
+ * parts are joined only if a *bridge* proves that they belong together. A bridge is an object of layout 2
+ * that names a checkpoint which the log of layout 1 names too.
+ */
 import { type ClusterId, SmaltiError } from '@smalti/core';
-import { type Crossings, findCrossings, selectState } from '../ancestry/clock-passes.ts';
 import { EpochHistory } from '../ancestry/epoch-history.ts';
 import { type Bridge, type EpochListing, listEpochs, listObjects } from '../ancestry/epoch-objects.ts';
 import { findHistories, objectsOf } from '../ancestry/lines.ts';
+import { type Crossings, findCrossings, selectState } from '../ancestry/time-search.ts';
 import type { ArchiveClient } from '../archive/archive-client.ts';
 import { byIndex, type LogPoint } from '../archive/layout.ts';
 import type { Segment } from '../archive/log-layout.ts';
@@ -24,7 +31,7 @@ export interface JoinedHistory {
 /** A history of layout 1. */
 export interface OldHistory {
   readonly history: InferredHistory;
-  /** The histories of layout 2 whose bridges show that it is their past. */
+  /** The histories of layout 2 that continue this one, as their bridges show. */
   readonly heirs: readonly EpochHistory[];
   /** The bridges on it that belong to no heir. They would make it a history's past once its rivals are deleted. */
   readonly strayBridges: readonly Bridge[];
@@ -211,5 +218,5 @@ function join(
 }
 
 function bridgesOn(old: InferredHistory, { bridges }: EpochHistory): Bridge[] {
-  return bridges.filter(({ name }) => old.passes(name));
+  return bridges.filter(({ name }) => old.namesCheckpoint(name));
 }

@@ -31,7 +31,13 @@ export interface ArchiveWriterOptions extends UploaderOptions {
   readonly previous?: ArchiveWriter | undefined;
 }
 
-/** Backs up a group during one term. It chooses the layout, and passes each call on to that layout's uploaders. */
+/**
+ * Uploads a group's checkpoints and log to the archive, for one term in which this node leads. It chooses the
+ * archive's layout, and passes each call on to the uploaders of that layout.
+ *
+ * It writes layout 2 as soon as all members and the location allow that, and then never returns to layout 1.
+ * Until then, `status` gives the reason for layout 1.
+ */
 export class ArchiveWriter {
   readonly checkpoints: Pick<CheckpointUploader, keyof CheckpointUploader> = this.#routeCheckpoints();
   /** The uploader of the log, which is idle until a layout is chosen. */

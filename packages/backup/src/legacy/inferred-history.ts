@@ -3,7 +3,7 @@ import type { ArchiveClient } from '../archive/archive-client.ts';
 import { type ArchivedCheckpoint, byIndex, type Generation, type LogPoint } from '../archive/layout.ts';
 import { type Segment, shortName } from '../archive/log-layout.ts';
 import { readSegment } from '../archive/segment.ts';
-import type { HistoryPart, LogRun } from '../download/history-part.ts';
+import type { ContiguousLog, HistoryPart } from '../download/history-part.ts';
 import {
   buildClaims,
   type Claim,
@@ -15,7 +15,11 @@ import {
 import { checkpointNamesOn, checkpointsOn, endsOf, type SegmentPath } from './paths.ts';
 import { Timeline } from './timeline.ts';
 
-/** One history in layout 1, as the conflicts between the cluster's objects suggest it. */
+/**
+ * Presents one history of an archive in layout 1 to restores and listings. That layout does not record which
+ * copy of a cluster wrote an object. Its histories are therefore inferred: objects that contradict each other
+ * belong to different histories (see `claims.ts`).
+ */
 export class InferredHistory implements HistoryPart {
   readonly name: string;
   readonly generations: readonly Generation[];
@@ -58,7 +62,7 @@ export class InferredHistory implements HistoryPart {
   }
 
   /** Returns true if the log names the checkpoint with this short name. */
-  passes(name: string): boolean {
+  namesCheckpoint(name: string): boolean {
     return this.#paths.some((path) => checkpointNamesOn(path).includes(name));
   }
 
@@ -81,7 +85,7 @@ export class InferredHistory implements HistoryPart {
     };
   }
 
-  runs(checkpoints: readonly ArchivedCheckpoint[], storage: 'warm' | 'any'): LogRun[] {
+  contiguousLogs(checkpoints: readonly ArchivedCheckpoint[], storage: 'warm' | 'any'): ContiguousLog[] {
     return (storage === 'warm' ? this.#paths.flatMap(splitAtColdSegments) : this.#paths).map((path) => ({
       checkpoints: /* mark: path-checkpoints */ checkpointsOn(path, checkpoints),
       segments: path.filter(({ last }) => last <= this.#lastIndex),

@@ -1,3 +1,9 @@
+/*
+ * This file links the log segments of layout 1 into chains, called *paths*, and finds the checkpoints from
+ * which a restore can replay each path. A segment names its parent, which is the segment or checkpoint before
+ * it. Two segments are linked only by that name, never by adjacent indexes alone, because a copy of the
+ * cluster can have other entries at the same indexes.
+ */
 import type { ArchivedCheckpoint } from '../archive/layout.ts';
 import { type Segment, shortName } from '../archive/log-layout.ts';
 

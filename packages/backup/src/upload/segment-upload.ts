@@ -1,4 +1,8 @@
-/* What the log uploaders of both layouts share. */
+/*
+ * This file uploads one *segment*, which is an archive object with consecutive log entries, for the log
+ * uploaders of both layouts. All entries of a segment have the same calendar offset. An upload succeeds only
+ * if the store returns the object's last byte afterwards.
+ */
 import { type ClusterId, type CommittedLog, type Entry, type Manifest, SmaltiError } from '@smalti/core';
 import type { ArchiveClient } from '../archive/archive-client.ts';
 import { type Segment, segmentKey } from '../archive/log-layout.ts';

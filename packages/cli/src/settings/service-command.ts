@@ -1,3 +1,7 @@
+/*
+ * This file parses the arguments of `smalti rows`, `smalti command` and `smalti query`. It checks only their
+ * form: the node validates the names of maps and handlers, and the input.
+ */
 import { checks, type Flags, readFlag, UsageError } from '@smalti/node/internal';
 import { MAX_LIST_LIMIT } from './job-command.ts';
 
@@ -30,10 +34,7 @@ export function isServiceCommand(command: { readonly name: string }): command is
   return isServiceCommandName(command.name);
 }
 
-/**
- * The node validates names and input.
- * @throws UsageError
- */
+/** @throws UsageError */
 export function parseServiceCommand(
   name: ServiceCommand['name'],
   [first, input]: readonly string[],

@@ -1,3 +1,7 @@
+/*
+ * This file simulates a power loss for the tests of a store. It reads the store's system calls from the
+ * output of strace, and computes the files that remain if the changes that were not synced are lost.
+ */
 import { dirname, resolve } from 'node:path';
 
 /** The system calls that `afterPowerLoss` reads, as a pattern for strace. */

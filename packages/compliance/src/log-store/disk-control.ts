@@ -1,3 +1,7 @@
+/*
+ * This file defines how the compliance tests of a log store inject disk faults, such as a power loss or a
+ * failed write. Only this package's own harnesses implement the interface, so it is not public.
+ */
 import type { StoreCallback } from '@smalti/core';
 import type { StoreFiles } from '../suite/refusal.ts';
 import type { LogStoreHarness } from './harness.ts';

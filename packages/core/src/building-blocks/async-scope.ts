@@ -1,5 +1,8 @@
-// Node.js passes the `AsyncLocalStorage` context of a request on to each timer, socket and promise that the request creates. Work that
-// serves many requests would therefore run in the context of whichever request has woken it.
+/*
+ * These functions choose the `AsyncLocalStorage` context in which work runs. Node.js passes the context of a
+ * request on to each timer, socket and promise that the request creates. Without these functions, work that
+ * serves many requests would run in the context of whichever request has woken it.
+ */
 
 interface AsyncScope {
   runInAsyncScope<Result>(work: () => Result): Result;

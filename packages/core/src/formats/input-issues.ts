@@ -1,5 +1,9 @@
-// The log and the client sessions store only the reason and the message of a rejection, and replicas compare those bytes. So the issues
-// of a schema travel as the last line of the message.
+/*
+ * This file carries the details of a failed input validation (the schema's *issues*) from the leader to the
+ * caller. The log and the client sessions store only the reason and the message of a rejection, and replicas
+ * compare those bytes. So the issues are appended to the message as a last line of JSON, and split off again
+ * for the caller's error.
+ */
 import { RejectCommand } from '../errors/smalti-error.ts';
 
 /** Describes one reason for which a schema has refused an input. */

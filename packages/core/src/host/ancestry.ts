@@ -1,7 +1,12 @@
+/*
+ * These types describe a log's *ancestry*: the chain of epochs that leads to an entry, and the data from
+ * which the cluster was restored. The Raft runtime computes it. The archive uses it to keep apart the backups
+ * of two copies of a cluster, which can have different entries with the same index and term.
+ */
 import type { ClusterId } from '../vocabulary/ids.ts';
 
 /**
- * An epoch is a run of entries that one leader appended without a step of the clock. An epoch and an index name one entry, even among
+ * An epoch is a range of entries that one leader appended without a step of the clock. An epoch and an index name one entry, even among
  * copies of a cluster. Times are in milliseconds.
  */
 export interface Epoch {

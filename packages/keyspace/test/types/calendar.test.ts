@@ -119,7 +119,10 @@ describe('the operations of a schedule', () => {
     machine.apply(DECLARE, CONTEXT);
     machine.apply(FIRE, later);
     machine.setCalendarLead(OFFSET_MS + 5_000, later);
-    expect(recordAfter(machine, { ...DECLARE, leadMs: OFFSET_MS + 5_000 }, later)?.next).toEqual([NOW + 2, 0]);
+    expect(recordAfter(machine, { ...DECLARE, leadMs: OFFSET_MS + 5_000 }, later)?.next).toEqual([
+      NOW + 2,
+      0,
+    ]);
   });
 
   it('store only the fields of release 0.3.0 at machine version 4', () => {

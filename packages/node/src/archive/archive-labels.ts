@@ -1,4 +1,7 @@
-/** Describes who has written the backups in an archive, so that an operator can tell production from its copies. */
+/*
+ * These functions format a cluster's last backup, hosts and origin for messages, so that an operator can tell
+ * the backups of production from those of a copy. Text from the archive is reduced to printable ASCII.
+ */
 import type { ArchivedCluster } from '@smalti/backup';
 import type { ClusterOrigin } from '@smalti/core/internal';
 

@@ -9,8 +9,12 @@ import { HELD_LOCK_FILE, NODE_LOCK, PRIVATE_LOCK } from './layout.ts';
 const NO_SPACE_ERROR_CODES: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT']);
 
 /**
- * Keeps the directory of a log store plugin locked. A plugin may take {@link NODE_LOCK} itself, so that lock must be free while the plugin
- * opens, and a holder after that may be the plugin or another node. {@link PRIVATE_LOCK} decides between nodes that start at the same time.
+ * Keeps two nodes from using the same data directory when a plugin stores the log. It needs two locks.
+ *
+ * {@link NODE_LOCK} is the usual lock of a running node. A plugin may take it itself, so it must be free
+ * while the plugin opens. If it is held afterwards, the holder may be the plugin or another node. So each
+ * node also takes {@link PRIVATE_LOCK}, which no plugin uses, and which only one of two starting nodes can
+ * get.
  */
 export class PluginLock {
   readonly #locksByName = new Map<string, DiskLock>();

@@ -11,34 +11,40 @@ import {
 /** A replica remembers at most this many epochs, and this many changes after a checkpoint marker. Beyond that, it forgets the oldest. */
 export const MAX_EPOCHS = 4_096;
 
-/** The part of an ancestry that a table holds. */
+/** A `table` record holds this part of an ancestry. */
 export type AncestryState = Pick<Ancestry, 'leadMs' | 'epochs' | 'origin'>;
 type Change = (state: AncestryState) => AncestryState;
 
-const BLANK_STATE: AncestryState = { leadMs: 0, epochs: [], origin: null };
+const EMPTY_STATE: AncestryState = { leadMs: 0, epochs: [], origin: null };
 
 /**
- * Derives the epochs, the calendar offset and the origin from the applied entries.
+ * Computes a replica's *ancestry* from the entries that it applies. The ancestry consists of the log's
+ * epochs, the calendar offset, and the origin of a restored cluster. An *epoch* is a range of entries that
+ * one leader appended while the clock ran without a step. Its id is a hash of the previous epoch's id and its
+ * own first entry, so the archive can tell copies of a cluster apart.
  *
- * A checkpoint holds none of them, so the leader logs a table just before the checkpoint's outcome. Every replica adopts that table, and
- * repeats the changes that the leader had not applied. An outcome without a table stands for a blank table as of the marker. After an
- * outcome, a replica that has started from the checkpoint therefore agrees with one that has applied the whole log.
+ * All replicas must compute the same ancestry, although a checkpoint does not contain it. A checkpoint begins
+ * with a *marker* entry and is concluded by an *outcome* entry, and the leader logs its ancestry in a `table`
+ * record just before the outcome. Every replica then replaces its own ancestry with that table, and reapplies
+ * the changes that are newer than the table. An outcome without a table counts as an empty table at the
+ * marker. After the outcome, a replica that has started from the checkpoint therefore agrees with one that
+ * has applied the whole log.
  */
 export class AncestryInLog {
-  state = BLANK_STATE;
+  state = EMPTY_STATE;
   /** The group time of the last applied entry. */
   time = 0;
-  /** False between the install of a checkpoint and its outcome. */
+  /** False after this replica has installed a checkpoint, until it applies the table or the outcome. */
   isComplete = true;
-  /** The index of the last applied term record, or of the tick before it. */
+  /** The index of the last applied `term` record, or of the tick entry before it. */
   electionIndex = 0;
   readonly #cluster: ClusterId;
   readonly #hasher: Hasher;
   readonly #warn: (text: string) => void;
   #term = 0;
   #tableIndex = 0;
-  /** The changes after the marker that awaits its outcome, or null without such a marker. */
-  #changes: { readonly index: number; readonly change: Change }[] | null = null;
+  /** The changes since the last checkpoint marker, or null once that checkpoint has its outcome. */
+  #changesSinceMarker: { readonly index: number; readonly change: Change }[] | null = null;
 
   constructor(cluster: ClusterId, hasher: Hasher, warn: (text: string) => void) {
     this.#cluster = cluster;
@@ -46,21 +52,23 @@ export class AncestryInLog {
     this.#warn = warn;
   }
 
-  /** Starts again after a checkpoint's marker, or before the first entry if the index is 0. */
+  /**
+   * Resets the ancestry, because the replica has installed the checkpoint at `at`. Index 0 means a new log.
+   */
   onInstalled(at: { readonly index: number; readonly term: number }, time: number): void {
-    this.state = BLANK_STATE;
+    this.state = EMPTY_STATE;
     this.time = time;
     this.isComplete = at.index === 0;
     this.#term = at.term;
-    this.#changes = this.isComplete ? null : [];
+    this.#changesSinceMarker = this.isComplete ? null : [];
   }
 
   onEntryApplied(entry: Entry): void {
     this.time = entry.stamp;
-    if (entry.kind !== EntryKind.command) this.#fold(entry);
+    if (entry.kind !== EntryKind.command) this.#applyEntry(entry);
   }
 
-  #fold(entry: Entry): void {
+  #applyEntry(entry: Entry): void {
     const { index, kind } = entry;
     const beginsTerm = entry.term !== this.#term;
     this.#term = entry.term;
@@ -69,37 +77,42 @@ export class AncestryInLog {
     );
     const isElectionTick =
       beginsTerm && kind === EntryKind.tick && payloadOf(entry).length === ELECTION_TICK_BYTES;
-    // The leader of an older release logs no random bytes, so no epoch could name its entries.
+    // A leader of an older release logs no random bytes. No epoch could identify its entries, so all end.
     if (beginsTerm && !isElectionTick && record?.type !== 'term')
-      this.#change(index, (state) => ({ ...state, epochs: [] }));
-    if (record !== null) this.#foldRecord(entry, record);
-    // The term record that follows has the exact step, but the tick may be committed without it.
-    else if (isElectionTick) this.#foldStep(entry, decodeElectionStep(payloadOf(entry)), '');
-    else if (kind === EntryKind.tick) this.#foldStep(entry, decodeTimeJump(payloadOf(entry)), null);
-    else if (kind === EntryKind.marker) this.#changes = [];
+      this.#applyChange(index, (state) => ({ ...state, epochs: [] }));
+    if (record !== null) this.#applyRecord(entry, record);
+    // The `term` record after this tick has the exact jump, but the tick may be committed without it.
+    else if (isElectionTick)
+      this.#applyElectionOrClockChange(entry, decodeElectionStep(payloadOf(entry)), '');
+    else if (kind === EntryKind.tick)
+      this.#applyElectionOrClockChange(entry, decodeTimeJump(payloadOf(entry)), null);
+    else if (kind === EntryKind.marker) this.#changesSinceMarker = [];
     else if (kind === EntryKind.outcome) {
-      if (this.#tableIndex !== index - 1) this.#adopt(BLANK_STATE, 0);
-      this.#changes = null;
+      if (this.#tableIndex !== index - 1) this.#resetToTable(EMPTY_STATE, 0);
+      this.#changesSinceMarker = null;
     }
   }
 
-  #foldRecord(entry: Entry, record: LogRecord): void {
+  #applyRecord(entry: Entry, record: LogRecord): void {
     if ('cluster' in record && record.cluster !== this.#cluster) return;
     switch (record.type) {
       case 'term':
-        this.#foldStep(entry, record.jumpMs, record.host);
+        this.#applyElectionOrClockChange(entry, record.jumpMs, record.host);
         return;
       case 'clock':
-        this.#foldStep(entry, record.jumpMs, null);
+        this.#applyElectionOrClockChange(entry, record.jumpMs, null);
         return;
       case 'origin': {
         const { origin } = record;
-        this.#change(entry.index, (state) => ({ ...state, origin }));
+        this.#applyChange(entry.index, (state) => ({ ...state, origin }));
         return;
       }
       case 'table':
         this.#tableIndex = entry.index;
-        this.#adopt({ leadMs: record.leadMs, epochs: record.epochs, origin: record.origin }, record.asOf);
+        this.#resetToTable(
+          { leadMs: record.leadMs, epochs: record.epochs, origin: record.origin },
+          record.asOf,
+        );
         return;
       case 'switch': {
         const { leadMs, origin, host } = record;
@@ -112,21 +125,26 @@ export class AncestryInLog {
           host,
         };
         const epochs = [this.#createEpoch(null, entry.frame, start)];
-        this.#change(entry.index, () => ({ leadMs, epochs, origin }));
+        this.#applyChange(entry.index, () => ({ leadMs, epochs, origin }));
       }
     }
   }
 
-  /** @param newHost the host of a new leader, whose entry always begins an epoch; otherwise null. */
-  #foldStep(entry: Entry, jumpMs: number, newHost: string | null): void {
+  /**
+   * Updates the calendar offset, and begins an epoch at an election or at a large step of the clock. A log
+   * without epochs gets none here: only the `switch` record begins the first.
+   * @param newHost the host of the new leader if the entry belongs to an election; otherwise null.
+   */
+  #applyElectionOrClockChange(entry: Entry, jumpMs: number, newHost: string | null): void {
     if (newHost !== null) this.electionIndex = entry.index;
     const offsetChange = leadChangeOf(entry);
-    const stepMs = jumpMs + (offsetChange === null ? 0 : Math.abs(offsetChange.leadMs - offsetChange.previousMs));
+    const stepMs =
+      jumpMs + (offsetChange === null ? 0 : Math.abs(offsetChange.leadMs - offsetChange.previousMs));
     const beginsEpoch = newHost !== null || stepMs >= MIN_CLOCK_STEP_MS;
     if (!beginsEpoch && offsetChange === null) return;
-    // The copy releases the buffer in which the entry was read.
+    // The change may be kept for a while. With a copy of the frame, it does not retain the read buffer.
     const [first, time, frame] = [entry.index, entry.stamp, Uint8Array.from(entry.frame)];
-    this.#change(first, (state) => {
+    this.#applyChange(first, (state) => {
       const leadMs = offsetChange?.leadMs ?? state.leadMs;
       const parent = state.epochs.at(-1);
       if (!beginsEpoch || parent === undefined) return { ...state, leadMs };
@@ -148,15 +166,19 @@ export class AncestryInLog {
     return { id: toHex(hash.subarray(0, EPOCH_ID_BYTES)), parent, ...start };
   }
 
-  #change(index: number, change: Change): void {
+  /** Applies a change, and keeps it for `#resetToTable` while a checkpoint awaits its outcome. */
+  #applyChange(index: number, change: Change): void {
     this.state = change(this.state);
-    if (this.#changes !== null && this.#changes.push({ index, change }) > MAX_EPOCHS) this.#changes.shift();
+    if (this.#changesSinceMarker !== null && this.#changesSinceMarker.push({ index, change }) > MAX_EPOCHS)
+      this.#changesSinceMarker.shift();
   }
 
-  #adopt(table: AncestryState, asOf: number): void {
-    if (this.#changes === null) return;
+  /** Replaces the state with a table, and reapplies the changes after the index `asOf`. */
+  #resetToTable(table: AncestryState, asOf: number): void {
+    if (this.#changesSinceMarker === null) return;
     this.state = table;
     this.isComplete = true;
-    for (const { index, change } of this.#changes) if (index > asOf) this.state = change(this.state);
+    for (const { index, change } of this.#changesSinceMarker)
+      if (index > asOf) this.state = change(this.state);
   }
 }

@@ -36,7 +36,7 @@ export interface AncestryKeeperDeps {
   readonly retry: Pick<Retry, 'schedule'>;
 }
 
-/** A call of the port that waits for an entry. */
+/** A call of `switchLayout` or `appendEntry` that waits until its entry is applied. */
 interface PendingCall {
   readonly term: number;
   /** Proposes what is still missing, and returns true once the call has succeeded. */
@@ -45,7 +45,15 @@ interface PendingCall {
   reject(error: unknown): void;
 }
 
-/** Keeps a replica's ancestry and calendar time. On a leader, it also creates the records that preserve them. */
+/**
+ * Provides a replica's ancestry (see {@link AncestryInLog}) and calendar offset to the engine and to the
+ * writer of the archive.
+ *
+ * On a leader, it also creates the log records that the ancestry needs: the `table` that preserves it across
+ * a checkpoint, and the `switch` to layout 2 of the archive, which begins the first epoch. It proposes the
+ * switch only while every member is connected and runs a release that logs epochs, because an older leader
+ * would end them.
+ */
 export class AncestryKeeper implements AncestryPort {
   readonly inLog: AncestryInLog;
   readonly #deps: AncestryKeeperDeps;
@@ -140,7 +148,7 @@ export class AncestryKeeper implements AncestryPort {
     this.#recordedIndex = Math.max(this.#recordedIndex, epoch?.first ?? 0);
   }
 
-  /** Returns the table that must precede a checkpoint's outcome, or nothing if it would be blank. */
+  /** Returns the table that must precede a checkpoint's outcome, or nothing if it would be empty. */
   draftTable(): EntryDraft[] {
     const { context, cluster, applier } = this.#deps;
     const { leadMs, origin, epochs: all } = this.inLog.state;
@@ -181,7 +189,7 @@ export class AncestryKeeper implements AncestryPort {
     return this.inLog.state.epochs.length > 0;
   }
 
-  /** True from an election until the calendar offset is applied that earlier leaders have not logged. */
+  /** True if earlier leaders have logged no calendar offset, and the one that is due is not applied yet. */
   get #awaitsFirstOffset(): boolean {
     const { applier, ticker } = this.#deps;
     if (this.#hasSwitched || applier.stopped || applier.at.index !== this.inLog.electionIndex) return false;

@@ -82,7 +82,7 @@ export interface GroupContext {
     | {
         readonly isDraining: boolean;
         stop(): Promise<void> | null;
-        delaysHandover(mayWait: boolean): boolean;
+        mustDelayHandover(mayWait: boolean): boolean;
       }
     | undefined;
   /** The last entry that was applied on this node. */

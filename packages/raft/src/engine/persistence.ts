@@ -35,7 +35,8 @@ export function stageEntries(core: Core, entries: readonly Entry[]): void {
 export function nextStamp(core: Core): number {
   const stamp = groupTime(core, core.now, core.wall);
   const { jumpMs, hasTick } = stageJumpTick(core, stamp);
-  if (jumpMs > 0 && !hasTick) stageDraft(core, draftRecord({ type: 'clock', jumpMs, offsetChange: null }), stamp);
+  if (jumpMs > 0 && !hasTick)
+    stageDraft(core, draftRecord({ type: 'clock', jumpMs, offsetChange: null }), stamp);
   if (jumpMs > 0) core.clocks.stepIndex = core.log.last.index;
   return stamp;
 }

@@ -98,7 +98,12 @@ export class Ticker {
     if (this.#ignoresTime && !this.#context.consensus.keepsCalendar) return true;
     if (!this.#hasAppliedEarlierTerms()) return false;
     // A read is answered before a later command of its handle at the latest, so the tick that it waits for must precede the commands.
-    if (!this.#proposeCalendarOffset() && this.#held.length > 0 && this.#tickInFlight === null && this.#isDue())
+    if (
+      !this.#proposeCalendarOffset() &&
+      this.#held.length > 0 &&
+      this.#tickInFlight === null &&
+      this.#isDue()
+    )
       this.#propose();
     return true;
   }
@@ -141,7 +146,8 @@ export class Ticker {
       this.#releaseReads();
       return;
     }
-    if (!this.#settleTickInFlight() || !this.#hasAppliedEarlierTerms() || this.#proposeCalendarOffset()) return;
+    if (!this.#settleTickInFlight() || !this.#hasAppliedEarlierTerms() || this.#proposeCalendarOffset())
+      return;
     const deadline = this.#machineDeadline();
     if (!this.#isDue(deadline)) {
       // A released read may change the state, by way of a commit.

@@ -286,7 +286,7 @@ export class ChangePlanner {
         text: `without ${memberId(key)}, too few voters would respond for a quorum`,
       };
     }
-    if (this.#context.actionDrain?.delaysHandover(mayWait)) return AWAITING_ACTIONS;
+    if (this.#context.actionDrain?.mustDelayHandover(mayWait)) return AWAITING_ACTIONS;
     const successor = this.#bestSuccessor(view);
     if (successor !== null && consensus.transfer(successor) === null) {
       return { reason: 'leader-leaves', text: 'the leader is transferring leadership first' };

@@ -379,7 +379,7 @@ export class MemberRequests {
     const { actionDrain } = this.#context;
     if (request.type === 'retire')
       this.#concludeDepartures(this.#departures.add({ ...request, key, id, mayWait }));
-    else if (actionDrain && this.#endsLeadership(request) && actionDrain.delaysHandover(mayWait))
+    else if (actionDrain && this.#endsLeadership(request) && actionDrain.mustDelayHandover(mayWait))
       this.#replyOrAwaitCommit(from, id, request, AWAITING_ACTIONS);
     else if (request.type === 'transfer')
       this.#replyOrAwaitCommit(from, id, request, this.#transferLeadership(request.to));

@@ -137,7 +137,7 @@ export class PolicyRunner {
       actionDrain &&
       description !== this.#lastRefusal &&
       takesVote(wanted, self) &&
-      actionDrain.delaysHandover(true)
+      actionDrain.mustDelayHandover(true)
     ) {
       // The drain lapses unless it is asked for as often as a membership request is repeated.
       this.#timer?.cancel();

@@ -30,7 +30,8 @@ export async function appendOrigin(
       ? await awaitCallback<readonly Entry[]>((done) => log.read(index, index, 1, done))
       : [];
   const drafts = [draftRecord({ type: 'origin', cluster, origin })];
-  if (leadMs) drafts.push(draftRecord({ type: 'clock', jumpMs: 0, offsetChange: { leadMs, previousMs: leadMs } }));
+  if (leadMs)
+    drafts.push(draftRecord({ type: 'clock', jumpMs: 0, offsetChange: { leadMs, previousMs: leadMs } }));
   if (command) {
     const payload = encodeEnvelope({
       type: 'plain',

@@ -11,8 +11,12 @@ const MIN_WAIT_MS = 10_000;
 type CommitDriver = Pick<Driver, 'leads' | 'commit' | 'durable' | 'term' | 'termAt' | 'view'>;
 
 /**
- * Reports a leader that has stored entries, but commits none. Its followers may answer every heartbeat, and never learn of those entries.
- * That is no stall, because the fault may lie with any node or link. Only a commit restarts the count, so re-elections hide nothing.
+ * Warns, and reports trouble in the status, if this node leads and has stored entries, but commits none for a
+ * long time. That happens if the followers answer heartbeats, but the larger messages with entries never
+ * reach them.
+ *
+ * The leader does not step down for this, because the fault may lie with any node or link. Only a commit
+ * restarts the count of samples, so repeated elections do not hide the problem.
  */
 export class CommitWatch {
   readonly #driver: CommitDriver;

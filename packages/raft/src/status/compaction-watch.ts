@@ -20,7 +20,11 @@ export interface CompactionWatchDeps {
   warn(text: string): void;
 }
 
-/** Reports a log that grows without being compacted. It judges the result, and looks for the cause only to describe it. */
+/**
+ * Warns, and reports trouble in the status, if the log keeps growing without being compacted. Compaction is
+ * overdue once the log has grown by three checkpoints, and the report follows five minutes later. The report
+ * depends only on that growth; the likely cause is looked up just for the message.
+ */
 export class CompactionWatch {
   readonly #deps: CompactionWatchDeps;
   #trouble: string | null = null;

@@ -165,7 +165,11 @@ describe('a replica that starts from a checkpoint', () => {
       { epochs: { length: 3 } },
     ],
     ['a switch without a table', (log) => log.add(MARKER).agree(SWITCH), { epochs: { length: 1 } }],
-    ['a calendar offset without a table', (log) => log.add(MARKER).agree(offsetChange(2_000)), { leadMs: 2_000 }],
+    [
+      'a calendar offset without a table',
+      (log) => log.add(MARKER).agree(offsetChange(2_000)),
+      { leadMs: 2_000 },
+    ],
     ['a restore', (log) => log.add({ type: 'origin', cluster, origin }, MARKER).agree(), { origin }],
     ["an older leader's outcome", (log) => log.add(offsetChange(2_000), MARKER, OUTCOME), { leadMs: 0 }],
   ])('agrees with the others after %s', (_, write, expected) => {

@@ -148,7 +148,7 @@ it("a policy takes the leader's vote only after its running actions have ended",
     self: key('a'),
     platform: sim.node('a').ports,
     consensus: { ...UNINITIALIZED_CONSENSUS, view, change: () => ++changeCount },
-    actionDrain: { delaysHandover: () => isRunning },
+    actionDrain: { mustDelayHandover: () => isRunning },
     note() {},
   };
   const facts = { isLeaving: () => false, isEphemeral: () => true, targetVoters: () => null };

@@ -1,3 +1,8 @@
+/*
+ * This file reads a client session from the headers of an HTTP request, so that a resent write is applied
+ * only once. With a ticket, the session's id is derived from the ticket's holder too, so that one user cannot
+ * use the session of another.
+ */
 import type { ClientSessionId } from '@smalti/core/client-session';
 import type { NodeService } from '@smalti/node/internal';
 import type { CommandOptions } from '@smalti/raft';

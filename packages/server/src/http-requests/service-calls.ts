@@ -1,5 +1,7 @@
-// The routes for callers and for operators run the calls of a service through these functions.
-
+/*
+ * These functions run a service's command or query for an HTTP request: they parse the input, run the call,
+ * and map a failure to an HTTP status. The routes for callers and the admin routes share them.
+ */
 import { type Cursor, RejectCommand, type SmaltiError } from '@smalti/core';
 import { type DefinedCall, GuardedQuery, type QueryHooks, ServiceReason } from '@smalti/core/internal';
 import { inputCodec, parseExactJson } from '@smalti/machine/internal';

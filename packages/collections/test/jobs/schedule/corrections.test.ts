@@ -138,14 +138,17 @@ describe('beside a process of release 0.3.0', () => {
     expect([await group.runFor(2), await group.runFor(2)]).toEqual([[], [6, 7]]);
   });
 
-  it.each([2, 5])('that process catches up once if it joins when the calendar offset is %i hours', async (hours) => {
-    const group = new Group(hours * HOUR_MS);
-    group.setClocks(0);
-    group.start();
-    expect(await group.runFor(1.25)).toEqual([1]);
-    const early = hours * 60;
-    expect(await group.runWithOldProcess(1)).toEqual([2, early + 1, early + 2]);
-  });
+  it.each([2, 5])(
+    'that process catches up once if it joins when the calendar offset is %i hours',
+    async (hours) => {
+      const group = new Group(hours * HOUR_MS);
+      group.setClocks(0);
+      group.start();
+      expect(await group.runFor(1.25)).toEqual([1]);
+      const early = hours * 60;
+      expect(await group.runWithOldProcess(1)).toEqual([2, early + 1, early + 2]);
+    },
+  );
 
   it('the two do not undo each other after a large correction, and the calendar applies once that process has stopped', async () => {
     const group = new Group(5 * HOUR_MS);

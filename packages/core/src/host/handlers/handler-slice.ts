@@ -27,7 +27,11 @@ export interface SliceLimits {
 /** The loggers that have received the warning about the inspector. */
 const warnedLoggers = new WeakSet<object>();
 
-/** Measures one time slice of the user's handlers, which share one use of the watchdog, and the call that is running in it. */
+/**
+ * Enforces the time limits while a service's handlers run. Starting the watchdog, which terminates endless
+ * code, is expensive, so several calls run under it one after another: that is one *time slice*. This class
+ * measures the slice and the call that is running in it.
+ */
 export class HandlerSlice<Call> {
   /** True if the current call has been found out of time. It stays true even if the handler catches the exception of its read. */
   hasOverrun = false;

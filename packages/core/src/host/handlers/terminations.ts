@@ -1,3 +1,8 @@
+/*
+ * This file remembers which of a service's handlers the watchdog has terminated at their time limit. A
+ * termination can leave other libraries in a broken state, so the status warns of it until the process
+ * restarts.
+ */
 import { sharedState } from '../../vocabulary/shared-state.ts';
 import type { Watchdog } from '../checked-plugins/service-hooks.ts';
 

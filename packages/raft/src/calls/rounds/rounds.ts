@@ -1,3 +1,9 @@
+/*
+ * This file defines how a leader turns its queued commands into log entries. A *round* builds the entries of
+ * one proposal, which is one append to the Raft log. It receives each command as an *envelope*, which is the
+ * encoded command with its sender's identity, and adds a *draft*, which is an entry without index and term. A
+ * round may also set a command aside ("park" it) for a later round.
+ */
 import { EntryKind } from '@smalti/core';
 import type { EntryDraft } from '@smalti/core/internal';
 import type { ProposalPosition } from '../../engine/io.ts';

@@ -9,54 +9,65 @@ interface ScriptRoundDeps extends SlowDeps {
 }
 
 /**
- * Opens the rounds of a group with a preparer, such as the one that runs scripts. While a command waits to be prepared, all commands pass
- * {@link PreparedRounds}. Commands that do not fit into such a round are left to {@link SlowCommands}.
+ * Turns a leader's queued commands into log entries, in a group that runs scripts. Replicas never run a
+ * script. The leader *prepares* it instead: it runs the script on a copy of the state, and logs its effects
+ * (see {@link CommandPreparer}). A *round* builds the entries of one proposal, in one of three ways:
+ *
+ * - If no queued command needs preparation, the commands are logged unchanged.
+ * - Otherwise all commands go through {@link PreparedRounds}, so that each script sees the earlier writes.
+ * - A script that is too slow or too large for a round is set aside ("parked") for {@link SlowCommands}. The
+ *   later commands of its client session are parked behind it, and other sessions go on.
  */
 export class ScriptRounds implements Rounds {
   readonly #deps: ScriptRoundDeps;
-  readonly #prepared: PreparedRounds;
-  readonly #slow: SlowCommands;
+  readonly #preparedRounds: PreparedRounds;
+  readonly #slowCommands: SlowCommands;
 
   constructor(deps: ScriptRoundDeps, preparer: CommandPreparer<unknown>) {
     this.#deps = deps;
-    this.#prepared = new PreparedRounds(deps, preparer);
-    this.#slow = new SlowCommands(deps, this.#prepared);
+    this.#preparedRounds = new PreparedRounds(deps, preparer);
+    this.#slowCommands = new SlowCommands(deps, this.#preparedRounds);
   }
 
   get holdsLog(): boolean {
-    return this.#slow.holdsLog;
+    return this.#slowCommands.holdsLog;
   }
 
   needsPreparation(envelope: Uint8Array): boolean {
-    return this.#prepared.needsPreparation(envelope);
+    return this.#preparedRounds.needsPreparation(envelope);
   }
 
   endTurn(busy: boolean, queued: QueuedCommands): void {
     // Computing the capacity reads the clock, and the result matters only to parked commands.
-    const mustWait = busy || (!this.#slow.parked.isEmpty && !hasCapacity(this.#deps.backlog.capacity));
-    this.#slow.endTurn(mustWait, queued.watch);
+    const mustWait =
+      busy || (!this.#slowCommands.parked.isEmpty && !hasCapacity(this.#deps.backlog.capacity));
+    this.#slowCommands.endTurn(mustWait, queued.watch);
   }
 
   open(capacity: Capacity, queued: QueuedCommands): Round | null {
-    const { parked } = this.#slow;
+    const { parked } = this.#slowCommands;
     if (!queued.hasUnprepared() && !parked.hasReleased)
-      return parked.isEmpty ? PLAIN_ROUND : this.#withParking(UNPREPARED_ROUND, capacity);
-    const prepared = this.#prepared.open(capacity);
-    return prepared && this.#withParking(prepared, capacity);
+      return parked.isEmpty ? PLAIN_ROUND : this.#createParkingRound(UNPREPARED_ROUND, capacity);
+    const prepared = this.#preparedRounds.open(capacity);
+    return prepared && this.#createParkingRound(prepared, capacity);
   }
 
   close(): void {
-    this.#slow.close();
+    this.#slowCommands.close();
   }
 
-  #withParking(prepared: PreparedRound, capacity: Capacity): Round {
-    const { parked } = this.#slow;
+  /**
+   * Returns a round that first takes the parked commands whose slow script has finished. It then takes the
+   * new commands, and parks those that must wait.
+   */
+  #createParkingRound(prepared: PreparedRound, capacity: Capacity): Round {
+    const { parked } = this.#slowCommands;
     return {
       takesAll: false,
       position: prepared.position,
       begin: (drafts) => {
         parked.drain(drafts, prepared, capacity);
-        return !this.#slow.isFull;
+        return !this.#slowCommands.isFull;
       },
       add: (drafts, envelope) => parked.draftOrPark(drafts, envelope, prepared),
       finish: (drafts) => {
@@ -64,9 +75,9 @@ export class ScriptRounds implements Rounds {
         return drafts;
       },
       end: (outcome) => {
-        const hasFoundSlow = parked.endProposal(outcome !== 'refused');
-        // Without a proposal, nothing else would start the slow command.
-        if (hasFoundSlow && outcome === 'empty') this.#deps.wake();
+        const hasParkedSlowCommand = parked.endProposal(outcome !== 'refused');
+        // An empty round causes no further event, so the group must be woken to start the slow command.
+        if (hasParkedSlowCommand && outcome === 'empty') this.#deps.wake();
       },
     };
   }

@@ -6,7 +6,11 @@ import type { Capacity } from '../backlog.ts';
 import { type ParkedEnvelope, ParkedSessions } from './parked-sessions.ts';
 import type { PreparedRound } from './prepared-round.ts';
 
-/** Parks the client session of each slow command, and releases the rest of that session once the command has run. */
+/**
+ * Keeps the commands of each client session in order while a slow command, such as a long script, waits to
+ * run on the leader. The slow command and all later commands of its session are set aside ("parked"), so that
+ * other sessions can go on. Once it has run, the rest of its session is proposed.
+ */
 export class SlowSessions {
   readonly #parked: ParkedSessions;
   readonly #mustSplit: (payload: Uint8Array) => boolean;

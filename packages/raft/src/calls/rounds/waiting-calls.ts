@@ -44,11 +44,16 @@ interface Plan {
 }
 
 /**
- * Orders the calls in the rounds of a service. A costly call parks its client session until the service gives it a turn. A round takes the
- * parked envelopes that need no turn, and then the new ones. Such rounds alternate with rounds of costly calls, so that no quick call
- * waits for a costly one of its own round.
+ * Decides which of a service's waiting commands the leader runs next, so that costly handlers do not hold up
+ * quick ones. A *round* runs several commands and proposes their writes together.
  *
- * While every call fits into its round, the order makes no difference, and nothing is parked or even decoded here.
+ * A costly command is set aside ("parked") with the later commands of its client session, until the service's
+ * fair queue selects it. A round of quick commands takes the parked ones that may run at once, and then the
+ * new ones. Such rounds alternate with rounds of costly commands, so that no quick command waits for a costly
+ * one of its own round.
+ *
+ * While every command fits into its round, the order makes no difference, and nothing is parked or even
+ * decoded here.
  */
 export class WaitingCalls {
   readonly #deps: WaitingDeps;

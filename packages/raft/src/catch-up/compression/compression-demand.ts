@@ -1,3 +1,9 @@
+/*
+ * A node that catches up asks its peers to compress their replies only while the network is the bottleneck,
+ * because compression would slow down a fast link. This file makes that decision from the rate at which bytes
+ * arrive.
+ */
+
 /** The transfer begins with the first message of this size. Before it, a session waits for round trips, and not for bandwidth. */
 const MIN_FIRST_MESSAGE_BYTES = 32 * 1024;
 /** If that message is larger, the replies that are already requested would take a slow link too long without compression. */

@@ -5,7 +5,9 @@ import { maxQuorumSilenceMs, minPauseMs } from '../timing.ts';
 import { isHealthy, isResponsive } from './transfer.ts';
 
 /*
- * These rules decide when a leader must step down. An election on a busy host is slow, so a leader stays unless another could do better.
+ * These rules decide when a leader must step down: when it has not heard from a quorum for too long, or when
+ * its disk is much slower than those of the other voters. An election on a busy host is slow, so a leader
+ * stays unless another node could do better.
  */
 
 /** The other voters must have done better for this share of `diskStallMs`, because disks that hang together never resume at the same instant. */

@@ -1,3 +1,12 @@
+/*
+ * This file encodes and decodes *log records*: notes that Raft itself writes into the log, and that the state
+ * machine never sees. They record elections, clock changes and the cluster's origin, from which
+ * `AncestryInLog` derives the epochs. docs/internals/log-records.md describes them.
+ *
+ * A record must not disturb a node of another release. It is therefore the payload of an `empty` entry, which
+ * releases up to 0.6.0 replicate and ignore. It consists of a type byte and that type's fields, and readers
+ * ignore unknown types and trailing bytes.
+ */
 import {
   ByteReader,
   ByteWriter,
@@ -11,40 +20,48 @@ import {
 import { type ClusterOrigin, type EntryDraft, type Epoch, FRAME_HEADER_BYTES } from '@smalti/core/internal';
 import { type CalendarLeadChange, decodeCalendarLeadChange } from '../time/calendar.ts';
 
-/*
- * A log record is the payload of an `empty` entry, which releases up to 0.6.0 replicate and ignore. It is a type byte and that type's
- * fields. Readers ignore unknown types and trailing bytes.
- */
-
 const RECORD_TYPES = { term: 1, clock: 2, table: 3, switch: 4, origin: 5 } as const;
 const CLUSTER_ID_BYTES = 16;
 export const RECORD_RANDOM_BYTES = 16;
 export const EPOCH_ID_BYTES = 8;
 
-/** These facts would be lost when the log is compacted. A restore copies entries into another cluster, which must not adopt them. */
-interface ClusterFacts {
+/** Records repeat these fields, because log compaction deletes the entries that first set them. */
+interface ClusterFields {
+  /** A restore copies entries into a new cluster, which ignores the records that name the old one. */
   readonly cluster: ClusterId;
+  /** The calendar offset: how far group time is ahead of calendar time. */
   readonly leadMs: number;
   readonly origin: ClusterOrigin | null;
 }
 
-/** The random bytes distinguish a leader from the leaders of all copies of its cluster. */
-interface LeaderFacts {
+/**
+ * These fields identify a leader. Two copies of a cluster can elect the same node in the same term, so only
+ * the random bytes tell their leaders apart.
+ */
+interface LeaderFields {
   readonly random: Uint8Array;
   readonly host: string;
 }
 
 export type LogRecord =
-  /** An election's entry. `jumpMs` is the step of the clock at the election, even if a tick precedes this entry. */
-  | ({ readonly type: 'term'; readonly jumpMs: number } & LeaderFacts)
-  /** A jump of group time, or a new calendar offset, for which the state machine gets no tick. */
+  /**
+   * A new leader logs this record. `jumpMs` is how far group time jumped at its election, even if a tick
+   * entry before this one has already made that jump.
+   */
+  | ({ readonly type: 'term'; readonly jumpMs: number } & LeaderFields)
+  /** Group time has jumped or the calendar offset has changed, and no tick entry records that. */
   | { readonly type: 'clock'; readonly jumpMs: number; readonly offsetChange: CalendarLeadChange | null }
-  /** The ancestry at the index `asOf`. It precedes a checkpoint's outcome. */
-  | ({ readonly type: 'table'; readonly asOf: number; readonly epochs: readonly Epoch[] } & ClusterFacts)
-  /** The switch to the archive's layout 2, which begins the first epoch. */
-  | ({ readonly type: 'switch' } & ClusterFacts & LeaderFacts)
+  /**
+   * This record is a snapshot of the ancestry at the index `asOf`. The leader logs it just before the entry
+   * that concludes a checkpoint, so that a replica which starts from that checkpoint learns the ancestry.
+   */
+  | ({ readonly type: 'table'; readonly asOf: number; readonly epochs: readonly Epoch[] } & ClusterFields)
+  /** The group switches to layout 2 of the archive. This record begins the first epoch. */
+  | ({ readonly type: 'switch' } & ClusterFields & LeaderFields)
+  /** This record names the data from which the cluster was restored or recovered. */
   | { readonly type: 'origin'; readonly cluster: ClusterId; readonly origin: ClusterOrigin | null };
 
+/** Encodes a record as an entry that the leader can propose. */
 export function draftRecord(record: LogRecord): EntryDraft {
   const writer = new ByteWriter().u8(RECORD_TYPES[record.type]);
   if ('cluster' in record) writeOrigin(writer.raw(fromHex(record.cluster)), record.origin);
@@ -53,12 +70,13 @@ export function draftRecord(record: LogRecord): EntryDraft {
   if (record.type === 'table') writeEpochs(writer.varint(record.leadMs).varint(record.asOf), record.epochs);
   if (record.type === 'clock') {
     writer.varint(record.jumpMs).u8(record.offsetChange === null ? 0 : 1);
-    if (record.offsetChange !== null) writer.varint(record.offsetChange.leadMs).varint(record.offsetChange.previousMs);
+    if (record.offsetChange !== null)
+      writer.varint(record.offsetChange.leadMs).varint(record.offsetChange.previousMs);
   }
   return { kind: EntryKind.empty, payload: writer.finish() };
 }
 
-/** Returns null if the entry has no record that this release can read. */
+/** Decodes an entry's record. Returns null if the entry has none that this release can read. */
 export function recordOf(entry: Entry, onMalformed?: (error: Error) => void): LogRecord | null {
   if (entry.kind !== EntryKind.empty || entry.frame.length === FRAME_HEADER_BYTES) return null;
   try {
@@ -69,7 +87,7 @@ export function recordOf(entry: Entry, onMalformed?: (error: Error) => void): Lo
   }
 }
 
-/** Returns the change of calendar time that a tick or a record logs, or null. */
+/** Returns the change of the calendar offset that a tick entry or a record holds, or null. */
 export function leadChangeOf(entry: Entry): CalendarLeadChange | null {
   if (entry.kind === EntryKind.tick) return decodeCalendarLeadChange(payloadOf(entry));
   const record = recordOf(entry);

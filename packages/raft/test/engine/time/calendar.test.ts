@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import type { Effect } from '../../../src/engine/io.ts';
 import type { Message } from '../../../src/engine/messages.ts';
 import {
-  decodeCalendarOffset,
   decodeCalendarLeadChange,
+  decodeCalendarOffset,
   encodeCalendarOffset,
 } from '../../../src/engine/time/calendar.ts';
 import { isClockRequestDue } from '../../../src/engine/time/group-time.ts';

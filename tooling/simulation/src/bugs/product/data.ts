@@ -96,7 +96,7 @@ export const DATA_BUGS: readonly Bug[] = [
     },
     'jump-counts-as-shown': {
       what: 'A restore takes the times that the clock has jumped over for times that it has shown',
-      file: 'packages/backup/src/ancestry/clock-passes.ts',
+      file: 'packages/backup/src/ancestry/time-search.ts',
       find: 'time - jumpMs - previousLeadMs',
       replace: 'time - previousLeadMs',
       symptom: /has not shown it twice|without a warning/,

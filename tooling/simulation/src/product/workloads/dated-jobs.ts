@@ -92,7 +92,9 @@ export const workload: Workload = {
           app.loop(
             () => cluster.scalePause(3_000),
             () =>
-              hasCalendarOffset && app.random.chance(0.2) ? put(app, app.random.between(0, 20_000)) : checkOverdue(app),
+              hasCalendarOffset && app.random.chance(0.2)
+                ? put(app, app.random.between(0, 20_000))
+                : checkOverdue(app),
           ),
         ]),
       check: (app) =>

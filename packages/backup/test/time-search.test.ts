@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { findCrossings } from '../src/ancestry/clock-passes.ts';
+import { findCrossings } from '../src/ancestry/time-search.ts';
 import { DAY, HOUR, Leader, MINUTE } from './leader.ts';
 
 async function start(): Promise<Leader> {

@@ -1,14 +1,22 @@
-/* Finds the state at a calendar time. The clock runs without a step within an epoch, so the epochs list every date that it has shown. */
+/*
+ * This file finds the state that a cluster had at a calendar time, for a point-in-time restore. The cluster's
+ * clock may have been set forward or back, so it may have shown that time once, several times or never. Each
+ * such step begins an epoch, so the epochs divide the log into periods in which the clock ran evenly, and
+ * each period is searched.
+ *
+ * A time that the clock showed more than once is refused as ambiguous. A time that the clock jumped over
+ * selects the last state before the jump.
+ */
 import { type Entry, SmaltiError } from '@smalti/core';
 import { byIndex, type LogPoint } from '../archive/layout.ts';
 import { endOf, type Segment } from '../archive/log-layout.ts';
 import { ambiguousTimeError, type StateAtTime } from '../download/history-part.ts';
 import type { ArchivedEpoch } from './epoch-objects.ts';
 
-/** A smaller jump ahead does not end a pass. It would not begin an epoch either, except at an election. */
+/** A smaller jump ahead does not end a period. It would not begin an epoch either, except at an election. */
 const MIN_JUMP_MS = 1_000;
 
-/** The dated objects of a history. */
+/** The search reads these objects of a history. */
 export interface DatedLog {
   /** Entries before this index are ignored. */
   readonly firstIndex: number;
@@ -19,7 +27,7 @@ export interface DatedLog {
   read(segment: Segment): Promise<readonly Entry[]>;
 }
 
-/** A moment at which the clock showed the wanted time. */
+/** A showing is a moment at which the clock showed the wanted time. */
 export interface Showing {
   /** The last known entry up to that moment. */
   readonly point: LogPoint;
@@ -29,7 +37,7 @@ export interface Showing {
   readonly damage?: SmaltiError;
 }
 
-/** The occasions on which the clock reached the wanted time. */
+/** The crossings are all occasions on which the clock showed the wanted time, or jumped over it. */
 export interface Crossings {
   readonly showings: readonly Showing[];
   /** The states after which the clock jumped over the time. */
@@ -39,8 +47,8 @@ export interface Crossings {
 }
 
 /** A period in which the clock ran without a step. */
-interface Pass {
-  /** The entries whose dates the keys show, in ascending order. There is at least one. */
+interface ClockPeriod {
+  /** The entries whose dates are known from object keys, in ascending order. There is at least one. */
   readonly points: readonly LogPoint[];
   readonly lastIndex: number;
   /** The first and the last date that the clock showed. */
@@ -49,17 +57,17 @@ interface Pass {
 }
 
 export async function findCrossings(log: DatedLog, time: number): Promise<Crossings> {
-  const passes = buildPasses(log);
+  const periods = splitIntoPeriods(log);
   const [showings, jumps] = [[] as Showing[], [] as LogPoint[]];
   let finalJump: LogPoint | undefined;
-  for (const [i, pass] of passes.entries()) {
-    if (time < pass.from) continue;
+  for (const [i, period] of periods.entries()) {
+    if (time < period.from) continue;
     finalJump = undefined;
-    if (time <= pass.until) showings.push(await findShowing(log, pass, time));
-    else if (time < (passes[i + 1]?.from ?? time)) {
-      finalJump = pass.points.findLast(({ index }) => index === pass.lastIndex) ?? {
-        index: pass.lastIndex,
-        time: pass.until,
+    if (time <= period.until) showings.push(await findShowing(log, period, time));
+    else if (time < (periods[i + 1]?.from ?? time)) {
+      finalJump = period.points.findLast(({ index }) => index === period.lastIndex) ?? {
+        index: period.lastIndex,
+        time: period.until,
       };
       jumps.push(finalJump);
     }
@@ -96,7 +104,7 @@ function findDatesBeforeSteps(epochs: readonly ArchivedEpoch[]): Map<number, num
   return dates;
 }
 
-function buildPasses({ firstIndex, epochs, segments, checkpoints }: DatedLog): Pass[] {
+function splitIntoPeriods({ firstIndex, epochs, segments, checkpoints }: DatedLog): ClockPeriod[] {
   const dated = [
     ...epochs.map(({ first, time, leadMs }) => ({ index: first, time: time - leadMs })),
     ...checkpoints,
@@ -104,7 +112,7 @@ function buildPasses({ firstIndex, epochs, segments, checkpoints }: DatedLog): P
   ].filter(({ index }) => index >= firstIndex);
   const all = [...new Map(dated.map((each) => [each.index, each])).values()].sort(byIndex);
   const datesBeforeStep = findDatesBeforeSteps(epochs);
-  const passes: Pass[] = [];
+  const periods: ClockPeriod[] = [];
   let start = 0;
   for (const [i, point] of all.entries()) {
     const next = all[i + 1];
@@ -113,13 +121,17 @@ function buildPasses({ firstIndex, epochs, segments, checkpoints }: DatedLog): P
     const until = Math.max(point.time, beforeStep);
     if (next !== undefined && until <= next.time && next.time - beforeStep < MIN_JUMP_MS) continue;
     const lastIndex = next === undefined ? point.index : next.index - 1;
-    passes.push({ points: all.slice(start, i + 1), lastIndex, from: (all[start] as LogPoint).time, until });
+    periods.push({ points: all.slice(start, i + 1), lastIndex, from: (all[start] as LogPoint).time, until });
     start = i + 1;
   }
-  return passes;
+  return periods;
 }
 
-async function findShowing(log: DatedLog, { points, lastIndex }: Pass, time: number): Promise<Showing> {
+async function findShowing(
+  log: DatedLog,
+  { points, lastIndex }: ClockPeriod,
+  time: number,
+): Promise<Showing> {
   const at = points.findLastIndex((each) => each.time <= time);
   const point = points[at] as LogPoint;
   const end = points[at + 1]?.index ?? lastIndex + 1;
