@@ -80,7 +80,7 @@ export class CrowdingWatch {
       .toSorted((a, b) => Number(a.preference !== 'normal') - Number(b.preference !== 'normal'))
       .map(keyOf)
       .filter((key) => memory.maySucceed(key) && !presences.stateOf(key).leaving);
-    if (successors.length === 0 || actionDrain?.delaysHandover(true)) return;
+    if (successors.length === 0 || actionDrain?.mustDelayHandover(true)) return;
     if (now >= this.#nextHandoverAt + MAX_HANDOVER_PAUSE_MS) this.#handoverCount = 0;
     // The first choice may be unable to win, so each try begins with another voter.
     const order = [...successors.slice(this.#handoverCount % successors.length), ...successors];
