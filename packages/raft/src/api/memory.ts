@@ -69,6 +69,9 @@ export interface FreeMemory {
    * concern only the state.
    */
   readonly limit: number;
-  /** The voter's last report, if it includes the size of the state. */
+  /**
+   * The voter's last report, if it includes the size of the state. For a disconnected voter, it is the use
+   * that is expected after its return.
+   */
   readonly use?: MemoryUse;
 }

@@ -36,6 +36,8 @@ interface PeerReport {
     readonly at: number;
     /** The memory that the peer would have needed after a restart at that time. */
     readonly neededBytes: number;
+    /** The part of that memory that the state took. */
+    readonly stateBytes: number;
     /** This node's report at that time. */
     readonly ownUse: MemoryUse | null;
   } | null;
@@ -157,11 +159,11 @@ export class MemberMemory implements GroupMemory {
   unbonded(key: MemberKey): void {
     const use = this.useOf(key);
     if (use !== null) {
+      const stateBytes = this.#stateBytes(key);
       // The memory of an application ends with its process, but the state must still fit after a restart.
-      const neededBytes = /* mark: leak-ends-with-process */ this.#isCrowded(key)
-        ? this.#stateBytes(key)
-        : use.used;
-      const disconnected = { at: this.#context.platform.clock.now(), neededBytes, ownUse: this.#ownUse };
+      const neededBytes = /* mark: leak-ends-with-process */ this.#isCrowded(key) ? stateBytes : use.used;
+      const at = this.#context.platform.clock.now();
+      const disconnected = { at, neededBytes, stateBytes, ownUse: this.#ownUse };
       // The disconnected peer's information about other members is now stale.
       this.#peerReports.set(key, { use, full: [], disconnected });
     }
@@ -276,28 +278,37 @@ export class MemberMemory implements GroupMemory {
 
   /** Returns by how much a voter lets the state grow, or null if it has not reported to this node. */
   #freeMemory(key: MemberKey, isExempt: boolean): FreeMemory | null {
-    const use = this.useOf(key);
+    const use = this.#expectedUse(key);
     if (use === null) return null;
     // An exempt voter keeps a bound, or a burst could fill it before it has reported that it is no longer
     // crowded.
     const limit = isExempt ? maxCrowdedStateBytes(use) : use.limit;
     const bytes = isExempt
       ? /* mark: exempt-voter-bounds-state */ limit - this.#stateBytes(key)
-      : this.#freeBytes(key);
+      : limit - use.used;
     return { voter: memberId(key), bytes, limit, ...(use.state !== undefined && { use }) };
   }
 
-  /**
-   * Returns a member's free memory, or infinity if it has not reported. For a disconnected member, this
-   * node's growth since the disconnect is subtracted, because the member must apply the same entries when it
-   * returns.
-   */
+  /** Returns a member's free memory, or infinity if it has not reported. */
   #freeBytes(key: MemberKey): number {
+    const use = this.#expectedUse(key);
+    return use === null ? Number.POSITIVE_INFINITY : use.limit - use.used;
+  }
+
+  /**
+   * Returns a member's report, or null. For a disconnected member, this node's growth since the disconnect is
+   * added, because the member must apply the same entries when it returns.
+   */
+  #expectedUse(key: MemberKey): MemoryUse | null {
     const use = this.useOf(key);
-    if (use === null) return Number.POSITIVE_INFINITY;
     const disconnected = this.#peerReports.get(key)?.disconnected ?? null;
-    if (disconnected === null) return use.limit - use.used;
-    return use.limit - disconnected.neededBytes - Math.max(0, growthBytes(disconnected.ownUse, this.#ownUse));
+    if (use === null || disconnected === null) return use;
+    const growth = Math.max(0, growthBytes(disconnected.ownUse, this.#ownUse));
+    return {
+      used: disconnected.neededBytes + growth,
+      limit: use.limit,
+      ...(use.state !== undefined && { state: disconnected.stateBytes + growth }),
+    };
   }
 
   /** Returns true if a connected peer reports that this member is at its memory limit. */

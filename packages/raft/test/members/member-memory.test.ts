@@ -331,6 +331,14 @@ describe('a voter whose application takes its memory', () => {
     nodes.cut('n1', 'n3');
     nodes.of('n1').report(use(100, 20, 1_000));
     expect(nodes.of('n1').full).toEqual(['n3']);
+    expect(nodes.of('n1').tightest?.use).toEqual(use(100, 20));
+  });
+
+  it('is described by the grown state, and not by its last report, once it has disconnected', () => {
+    const nodes = withLeak();
+    nodes.cut('n1', 'n3');
+    nodes.of('n1').report(use(120, 20, 1_000));
+    expect(nodes.of('n1').tightest).toMatchObject({ voter: 'n3', use: use(120, 0) });
   });
 
   it('does not charge its leak to a disconnected voter', () => {
