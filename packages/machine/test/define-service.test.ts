@@ -162,6 +162,19 @@ describe.each(['unpaged', 'paged'])('a service, %s,', (mode) => {
     ).toEqual(['out-of-memory', 'stored', true, [['b', 2]]]);
   });
 
+  it('gives the sizes of a memory shortage to members, but not to the holder of a ticket', () => {
+    const replica = new ServiceReplica(service, {
+      freeBytes: () => 7,
+      memoryAdvice: () => 'On n3, look for a leak',
+    });
+    const reject = (command: unknown) => () => {
+      const [entry] = replica.hooks.prepare([replica.roundCall(command)], 1e6);
+      replica.machine.apply(replica.machine.commands.decode(entry as Uint8Array), replica.context);
+    };
+    expect(reject(put('a', 1))).toThrow(/but 7 are free. On n3, look for a leak$/);
+    expect(reject(replica.hooks.fromOutside('command', put('a', 1), client))).toThrow(/^\D*try again later$/);
+  });
+
   it('answers each query from the state at which it was queued, and releases that state', () => {
     const replica = start();
     const read = call((m) => m.get('a'));

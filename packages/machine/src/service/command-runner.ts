@@ -235,9 +235,11 @@ export class CommandRunner implements Batch<Uint8Array> {
       needed = COPIES_IN_MEMORY * Math.max(0, netGrowth(this.#deps.fork, writes));
       if (needed > free) {
         // The holder of a ticket may not know the nodes and their sizes.
-        const advice = flags & CallFlag.limited ? 'Try again later' : this.#host.memoryAdvice?.();
-        const text = `out of memory: the command ${name} needs ${needed} bytes, but ${Math.floor(free)} are free. ${advice ?? 'Delete data, or give the nodes more memory'}`;
-        throw new OwnRejection(ServiceReason.outOfMemory, text);
+        const shortage =
+          flags & CallFlag.limited
+            ? 'needs more memory than the holders of tickets may use: try again later'
+            : `needs ${needed} bytes, but ${Math.floor(free)} are free. ${this.#host.memoryAdvice?.() ?? 'Delete data, or give the nodes more memory'}`;
+        throw new OwnRejection(ServiceReason.outOfMemory, `out of memory: the command ${name} ${shortage}`);
       }
       applyWrites(this.#deps.fork, writes);
     }

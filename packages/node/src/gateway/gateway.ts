@@ -171,7 +171,7 @@ export class Gateway<Command = KvCommand> {
     // Older members cannot enforce limits, so the best that can be done is to check them on this node's state.
     const growth = machine.estimate(command as KvCommand, limits);
     if (typeof growth === 'number') return this.#admitAndReserve(command, bytes + growth, 'fixed', draw);
-    return { refused: growth === TOO_MUCH_WORK ? 'work' : 'memory' };
+    return { refused: growth === TOO_MUCH_WORK ? 'work' : 'memory', isLimited };
   }
 
   /**

@@ -138,6 +138,8 @@ describe('a group at an older machine version', () => {
     const verdict = gatewayWith(8 * MIB, { version: 3, machine }).admit(COPY) as Admitted;
     expect([verdict.command, verdict.bytes >= MIB]).toEqual([COPY, true]);
     expect(gatewayWith(MIB / 2, { version: 3, machine }).admit(COPY).refused).toBe('memory');
+    const gateway = gatewayWith(LIMIT / 8 + MIB / 2, { version: 3, machine });
+    expect(gateway.errorOf(gateway.admit(COPY, true) as Refusal).message).toMatch(/^\D*ticket holders\D*$/);
   });
 });
 
