@@ -51,11 +51,12 @@ export interface Exchanged<V> {
 export function throwIfError(result: KvResult, where: string): KvResult {
   if (result.kind !== 'error') return result;
   if (result.message === OUT_OF_MEMORY.message) {
+    // The result does not show what takes the voter's memory.
     const advice =
-      'delete keys, let workers drain the queues (see smalti queues), or give the nodes more memory';
+      'If the data takes its memory, delete keys, or let workers drain the queues (see smalti queues). Otherwise look for a leak in its application, or give the nodes more memory';
     throw new SmaltiError(
       'OUT_OF_MEMORY',
-      `${where}: a voter has too little memory left for this call: ${advice}`,
+      `${where}: a voter has too little memory left for this call. ${advice}`,
       { outcome: 'not-applied' },
     );
   }

@@ -1,4 +1,6 @@
+import { OUT_OF_MEMORY } from '@smalti/keyspace/wire';
 import { describe, expect, it } from 'vitest';
+import { throwIfError } from '../../src/calls/results.ts';
 import { setUp, take } from '../support.ts';
 
 const range = (length: number) => Array.from({ length }, (_, i) => i);
@@ -17,6 +19,12 @@ it('a collection that is larger than a frame can be watched, read and mirrored',
   expect(await take(map.entries(), 1_001)).toHaveLength(1_000);
   using _ = await map.mirror();
   expect(map.peek('k999')).toHaveLength(1_000);
+});
+
+it('a result that is out of memory advises deleting only if the data takes the memory', () => {
+  expect(() => throwIfError(OUT_OF_MEMORY, 'map m')).toThrow(
+    /If the data takes.*delete keys.*look for a leak/,
+  );
 });
 
 describe('a mirror', () => {
