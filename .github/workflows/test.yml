@@ -21,7 +21,7 @@ jobs:
     if: github.event_name != 'pull_request' || github.event.pull_request.head.repo.full_name != github.repository
     runs-on: ubuntu-latest
     timeout-minutes: 30
-    # The test command installs Debian's packages.
+    # `test:rest` installs Debian's packages.
     container:
       image: node:24-bookworm
       options: --init
@@ -47,7 +47,11 @@ jobs:
           node-version: 24
       - run: npx -y pnpm@10 install --frozen-lockfile
       # With CI=true, the tests that need Linux or Debian's packages would count as failed instead of skipped.
-      - run: CI=false npx -y pnpm@10 test --no-install
+      - run: |
+          status=0
+          CI=false npx -y pnpm@10 test || status=1
+          CI=false npx -y pnpm@10 test:rest --no-install || status=1
+          exit "$status"
         timeout-minutes: 50
         env:
           # The default folder lies behind a symbolic link, so its files have two paths.

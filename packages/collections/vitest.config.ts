@@ -1,3 +1,3 @@
 import { testsWith } from '@smalti/config/vitest';
 
-export default testsWith({ measuring: ['test/facade/leaks.test.ts'] });
+export default testsWith({ measuring: ['test/facade/leaks.rest.test.ts'] });

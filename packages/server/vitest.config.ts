@@ -1,5 +1,9 @@
 import { testsWith } from '@smalti/config/vitest';
 
 export default testsWith({
-  mocking: ['test/node/comment-as-key.test.ts', 'test/node/open-member.test.ts', 'test/node/kv-node.test.ts'],
+  mocking: [
+    'test/node/comment-as-key.rest.test.ts',
+    'test/node/open-member.rest.test.ts',
+    'test/node/kv-node.rest.test.ts',
+  ],
 });

@@ -1,3 +1,3 @@
 import { testsWith } from '@smalti/config/vitest';
 
-export default testsWith({ measuring: ['test/bursts.test.ts'], built: ['test/command.test.ts'] });
+export default testsWith({ measuring: ['test/bursts.rest.test.ts'], built: ['test/command.rest.test.ts'] });

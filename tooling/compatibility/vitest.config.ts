@@ -4,7 +4,7 @@ export default testsWith({
   built: [
     'test/processes/**/*.test.ts',
     'test/exports.test.ts',
-    'test/old-programs.test.ts',
-    'test/plugins-of-the-release.test.ts',
+    'test/old-programs.rest.test.ts',
+    'test/plugins-of-the-release.rest.test.ts',
   ],
 });

@@ -1,3 +1,3 @@
 import { testsWith } from '@smalti/config/vitest';
 
-export default testsWith({ built: ['test/docs.test.ts', 'test/repository.test.ts'] });
+export default testsWith({ built: ['test/docs.rest.test.ts', 'test/repository.rest.test.ts'] });

@@ -13,7 +13,7 @@ export interface HarnessMember {
 
 /**
  * The backend on which this package's tests run. Here they run on group members. They run a second time in
- * `tooling/integration-tests/test/typed-api/on-clients.test.ts`, which replaces these fields with clients that connect to those members.
+ * `tooling/integration-tests/test/typed-api/on-clients.rest.test.ts`, which replaces these fields with clients that connect to those members.
  */
 export const backend = {
   isClient: false,

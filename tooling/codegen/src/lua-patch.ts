@@ -4,7 +4,7 @@
  * down every call of a library function, and change its error messages. The patch also spares `redis.call` a check of its arguments in Lua.
  *
  * The indexes of functions and locals, and the addresses, belong to one build. To find them in another, read the output of `wasm2wat`
- * beside the C sources in deps/lua/src of Redis. packages/server/test/scripts/lua-libraries.test.ts compares the result with redis-server.
+ * beside the C sources in deps/lua/src of Redis. packages/server/test/scripts/lua-libraries.rest.test.ts compares the result with redis-server.
  */
 import { createHash } from 'node:crypto';
 import { type Patch, patchWasm, type Replacement } from './patch-wasm.ts';

@@ -97,9 +97,14 @@ export function unmet(...names: readonly RequirementName[]): RequirementName[] {
 /**
  * Returns the options of a test or suite that has these requirements. If one is unmet, the options skip the test and record the reason
  * for the summary of the test command. A test with a requirement of the thorough run belongs to that run.
+ *
+ * @throws Error in the quick run for a requirement that is a system package, because that run installs none.
  */
 export function needs(...names: readonly RequirementName[]): Pick<TestOptions, 'skip' | 'meta'> {
   if (names.some((name) => !(name in requirementsOfRun(THOROUGH)))) return { skip: true };
+  const packaged = names.map((name) => REQUIREMENTS[name]).find(({ debian }) => debian !== undefined);
+  if (packaged !== undefined && process.env.SMALTI_QUICK === '1')
+    throw new Error(`this test needs ${packaged.what}, so name its file *.rest.test.ts`);
   const lacks = unmet(...names);
   return lacks.length === 0 ? {} : { skip: true, meta: { lacks } };
 }

@@ -1,4 +1,4 @@
-/** Divides the tests into the parts of the thorough run, and each part into the batches that one Vitest process runs. */
+/** Divides the test files into runs, the thorough run into parts, and a run into the batches that one Vitest process runs. */
 import { globSync } from 'node:fs';
 
 /** A part of the thorough run. Each must take less than an hour on two cores. */
@@ -43,11 +43,20 @@ export function partOf(path: string): string | undefined {
   return Object.keys(PARTS).find((name) => PARTS[name]?.files?.test(path));
 }
 
-/** Returns the paths of the test files from the root, with forward slashes. */
-export function findTestFiles(root: string, thorough: boolean): string[] {
+/** `pnpm test` is the quick run, and `pnpm test:rest` completes it. The thorough run repeats both, with more cases. */
+export type Run = 'quick' | 'rest' | 'thorough';
+
+/** Returns the run that a test file's suffix selects, or undefined for an unknown suffix. */
+export function runOf(path: string): Run | undefined {
+  const match = /\/[^/.]+(?:\.(rest|thorough))?\.test\.ts$/.exec(path);
+  return match === null ? undefined : ((match[1] as Run | undefined) ?? 'quick');
+}
+
+/** Returns the paths of a run's test files from the root, with forward slashes. */
+export function findTestFiles(root: string, run: Run): string[] {
   return globSync('{packages,apps,tooling}/*/test/**/*.test.ts', { cwd: root })
     .map((path) => path.replaceAll('\\', '/'))
-    .filter((path) => thorough || !path.endsWith('.thorough.test.ts'))
+    .filter((path) => (run === 'thorough' ? runOf(path) !== undefined : runOf(path) === run))
     .sort();
 }
 

@@ -1,10 +1,11 @@
 /**
- * The repository's test command. It installs what the tests need, then builds, checks and tests everything. It continues after failures
- * so that one run shows them all, and ends with the line `N passed, N failed`, followed by `, N skipped` if requirements were not met.
+ * The repository's test commands. Each builds, and then runs the test files of one run. The rest and the thorough run also install what
+ * their tests need, lint and check the types. A command continues after failures so that it shows them all, and ends with the line
+ * `N passed, N failed`, followed by `, N skipped` if requirements were not met.
  *
- * With names, it only runs the test files whose paths contain one of them, from the sources.
+ * With names, it only runs the test files of any run whose paths contain one of them, from the sources.
  *
- * Usage: node run.js test [--no-install] [--record-durations] [NAME... | --thorough [PART]...]
+ * Usage: node run.js test [--no-install] [--record-durations] [NAME... | --rest | --thorough [PART]...]
  */
 import { randomInt } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -28,17 +29,26 @@ import {
 } from './report.ts';
 import { installRequirements, thisHost } from './set-up.ts';
 import { estimateSeconds, readDurations, updateRows, writeDurations } from './test-durations.ts';
-import { type Batch, findTestFiles, PARTS, partOf, planStages, type Stage } from './test-parts.ts';
+import {
+  type Batch,
+  findTestFiles,
+  PARTS,
+  partOf,
+  planStages,
+  type Run,
+  runOf,
+  type Stage,
+} from './test-parts.ts';
 import { build, lint, type Outcome, root, runAsync, typecheck, vitestCommand } from './turbo.ts';
 
 /** Fresh seeds start at a number up to this one. */
 const MAX_FIRST_SEED = 900_000_000;
 
-/** A batch of the default run that takes this long has hung. Without a limit, each of its tests could wait for its own timeout. */
+/** Outside a thorough run, a batch that takes this long has hung. Without a limit, each of its tests could wait for its own timeout. */
 const MAX_BATCH_MS = 15 * 60_000;
 
 const {
-  isThorough,
+  run,
   mayInstall,
   recordsDurations,
   names,
@@ -46,8 +56,10 @@ const {
   files: allFiles,
 } = parseArguments(process.argv.slice(2));
 const progress = new Progress();
-const runName = isThorough ? 'thorough' : 'default';
+const isThorough = run === 'thorough';
+const tableName = isThorough ? 'thorough' : 'default';
 const hasNameFilter = names.length > 0;
+const isQuick = run === 'quick' && !hasNameFilter;
 const seed = process.env.SMALTI_SEED || String(randomInt(1_000, MAX_FIRST_SEED));
 const seedLines = isThorough ? [`fresh seeds start at ${seed}; SMALTI_SEED=${seed} repeats them`] : [];
 for (const line of seedLines) progress.log(line);
@@ -56,6 +68,7 @@ const scratch = mkdtempSync(join(tmpdir(), 'smalti-test-reports-'));
 const env = {
   ...(isThorough ? { SMALTI_THOROUGH: '1', SMALTI_SEED: seed } : {}),
   ...(hasNameFilter ? {} : { SMALTI_BUILT: '1' }),
+  ...(isQuick ? { SMALTI_QUICK: '1' } : {}),
   // Share a compile cache, because tests start hundreds of processes, mostly of the same programs.
   NODE_COMPILE_CACHE: join(scratch, 'compiled'),
 };
@@ -67,9 +80,11 @@ const skips: Skip[] = [];
 const phases: Timing[] = [];
 const fileTimes: Timing[] = [];
 
-const notInstalled = await runPhase('set-up', () =>
-  installRequirements(requirementsOfRun(isThorough), { mayInstall, host: thisHost(progress) }),
-);
+const notInstalled = isQuick
+  ? { reasons: new Map(), advice: [] }
+  : await runPhase('set-up', () =>
+      installRequirements(requirementsOfRun(isThorough), { mayInstall, host: thisHost(progress) }),
+    );
 if (hasNameFilter) await runPhase('tests', () => runBatch({ folder: '.', files: allFiles }));
 else await runParts();
 rmSync(scratch, { recursive: true });
@@ -78,6 +93,12 @@ if (recordsDurations) recordDurations();
 progress.log(`\n=== times\n${formatTimings(phases, fileTimes).join('\n')}`);
 
 progress.log(`\n=== summary`);
+if (isQuick) {
+  const count = findTestFiles(root, 'rest').length;
+  progress.log(
+    `left to "npx -y pnpm@10 test:rest": the linter, the type check, and ${count} test files that are slow or need redis-server`,
+  );
+}
 const isCi = !['', 'false', '0'].includes(process.env.CI ?? '');
 const { lines, isPassed } = concludeRun(counts, skips, notInstalled, isCi);
 for (const line of [...failures, ...seedLines, ...lines]) progress.log(line);
@@ -85,25 +106,30 @@ process.exitCode = isPassed ? 0 : 1;
 
 function parseArguments(args: readonly string[]) {
   const all = Object.keys(PARTS);
-  const takesParts = args.includes('--thorough');
-  const isThorough = takesParts || process.env.SMALTI_THOROUGH === '1';
+  const [takesParts, isRest] = [args.includes('--thorough'), args.includes('--rest')];
   const words = args.filter(
-    (arg) => !['--', '--thorough', '--no-install', '--record-durations'].includes(arg),
+    (arg) => !['--', '--rest', '--thorough', '--no-install', '--record-durations'].includes(arg),
   );
-  const unknown = words.find((word) => (takesParts ? !all.includes(word) : word.startsWith('-')));
+  const unknown = words.find((word) => (takesParts ? !all.includes(word) : isRest || word.startsWith('-')));
   if (unknown !== undefined) {
     exitWithUsageError(`unknown argument "${unknown}"; use one of these commands:
-  pnpm test [--no-install] [--record-durations] [NAME]...
+  pnpm test [--record-durations] [NAME]...
+  pnpm test:rest [--no-install] [--record-durations]
   pnpm test:thorough [--no-install] [--record-durations] [PART]...   with the parts ${all.join(', ')}
   pnpm vitest [OPTION]... [NAME]...`);
   }
   const names = takesParts ? [] : words;
   const parts = takesParts && words.length > 0 ? words : all;
-  const inParts = findTestFiles(root, isThorough).filter((path) => parts.includes(partOf(path) ?? ''));
+  const matches = names.map(findNamedFiles);
+  const needsThorough = matches.some((paths) => paths.every((path) => runOf(path) === 'thorough'));
+  const isThorough = takesParts || needsThorough || process.env.SMALTI_THOROUGH === '1';
+  const run: Run = isThorough ? 'thorough' : isRest ? 'rest' : 'quick';
   const files =
-    names.length === 0 ? inParts : [...new Set(names.flatMap((name) => selectFiles(inParts, name)))];
+    names.length === 0
+      ? findTestFiles(root, run).filter((path) => parts.includes(partOf(path) ?? ''))
+      : [...new Set(matches.flat())].filter((path) => isThorough || runOf(path) !== 'thorough');
   return {
-    isThorough,
+    run,
     mayInstall: names.length === 0 && !args.includes('--no-install'),
     recordsDurations: args.includes('--record-durations'),
     names,
@@ -112,12 +138,12 @@ function parseArguments(args: readonly string[]) {
   };
 }
 
-function selectFiles(paths: readonly string[], name: string): readonly string[] {
-  const found = paths.filter((path) => join(path).includes(join(name)));
-  if (found.length > 0) return found;
-  return exitWithUsageError(
-    `no test file has "${name}" in its path; a thorough test also needs SMALTI_THOROUGH=1`,
-  );
+/** Returns the test files of all runs that a name selects. A name with the extension `.test.ts` need not have the file's suffix. */
+function findNamedFiles(name: string): readonly string[] {
+  const isNamed = (path: string) =>
+    [path, path.replace('.rest.test.ts', '.test.ts')].some((each) => join(each).includes(join(name)));
+  const found = findTestFiles(root, 'thorough').filter(isNamed);
+  return found.length > 0 ? found : exitWithUsageError(`no test file has "${name}" in its path`);
 }
 
 function exitWithUsageError(message: string): never {
@@ -127,12 +153,12 @@ function exitWithUsageError(message: string): never {
 
 async function runParts(): Promise<void> {
   await runPhase('build', () => runCheck('build', build));
-  if (parts.includes('packages'))
+  if (!isQuick && parts.includes('packages'))
     await runPhase('typecheck and lint', () =>
       Promise.all([runCheck('typecheck', typecheck), runCheck('lint', lint)]),
     );
   const durations = readDurations();
-  const secondsOf = (path: string) => estimateSeconds(durations, runName, path);
+  const secondsOf = (path: string) => estimateSeconds(durations, tableName, path);
   for (const stage of planStages(allFiles, availableParallelism(), secondsOf))
     await runPhase(stage.name, () => runStage(stage));
   for (const name of isThorough ? parts : []) {
@@ -168,8 +194,9 @@ function recordFailure(what: string): void {
 
 function recordDurations(): void {
   const durations = readDurations();
-  const rows = updateRows(durations[runName], fileTimes, findTestFiles(root, isThorough));
-  writeDurations({ ...durations, [runName]: rows });
+  const paths = findTestFiles(root, 'thorough').filter((path) => isThorough || runOf(path) !== 'thorough');
+  const rows = updateRows(durations[tableName], fileTimes, paths);
+  writeDurations({ ...durations, [tableName]: rows });
 }
 
 async function runStage({ batches, concurrency }: Stage): Promise<void> {

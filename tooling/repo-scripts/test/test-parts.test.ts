@@ -4,15 +4,38 @@ import { basename, dirname, join } from 'node:path';
 import { actionlintPath, needs } from '@smalti/config/requirements';
 import { describe, expect, it } from 'vitest';
 import { estimateSeconds, readDurations, updateRows } from '../src/test-durations.ts';
-import { findTestFiles, PARTS, partOf, planStages } from '../src/test-parts.ts';
+import { findTestFiles, PARTS, partOf, planStages, runOf } from '../src/test-parts.ts';
 import { root } from '../src/turbo.ts';
 
-const [usual, thorough] = [findTestFiles(root, false), findTestFiles(root, true)];
+const quick = findTestFiles(root, 'quick');
+const thorough = findTestFiles(root, 'thorough');
 const packagesOf = (paths: string[]) => new Set(paths.map((path) => path.split('/', 2).join('/')));
 
-it('every package with tests has some in the default run', () => {
-  expect(usual.length).toBeLessThan(thorough.length);
-  expect(packagesOf(usual)).toEqual(packagesOf(thorough));
+it('every package with tests has some in the quick run', () => {
+  expect(quick.length).toBeLessThan(thorough.length);
+  expect(packagesOf(quick)).toEqual(packagesOf(thorough));
+});
+
+it('every test file belongs to one run', () => {
+  const exclude = ['**/node_modules', '**/dist', 'packages/create-smalti-plugin/templates'];
+  const found = globSync('{packages,apps,tooling}/**/*.{test,spec}.*', { cwd: root, exclude });
+  const inRuns = [
+    ...quick,
+    ...findTestFiles(root, 'rest'),
+    ...thorough.filter((path) => runOf(path) === 'thorough'),
+  ];
+  const advice = 'put it into test/, and name it NAME.test.ts, NAME.rest.test.ts or NAME.thorough.test.ts';
+  expect(inRuns.sort(), advice).toEqual(found.map((path) => path.replaceAll('\\', '/')).sort());
+});
+
+it.each([
+  ['packages/raft/test/node.test.ts', 'quick'],
+  ['packages/raft/test/node.rest.test.ts', 'rest'],
+  ['packages/raft/test/node.thorough.test.ts', 'thorough'],
+  ['packages/raft/test/node.slow.test.ts', undefined],
+  ['packages/raft/test/node.test.js', undefined],
+])('the run of %s is %s', (path, run) => {
+  expect(runOf(path)).toBe(run);
 });
 
 it('every test file is in a part, and no part is empty', () => {
@@ -76,6 +99,7 @@ describe('the schedule', () => {
 it.each([
   [['--thorough', 'prodcut'], /unknown argument "prodcut".*product/s],
   [['election', '--watch'], /unknown argument "--watch".*pnpm vitest/s],
+  [['--rest', 'election'], /unknown argument "election".*pnpm test:rest/s],
   [['election', 'elcetion'], /no test file has "elcetion" in its path/],
 ])('the test command refuses the arguments %j', (args, message) => {
   const script = join(root, 'tooling/repo-scripts/src/test.ts');

@@ -1,4 +1,4 @@
-/* What a client's calls and subscriptions promise when its connection ends. `cuts.test.ts` runs each scenario once for each of its frames. */
+/* What a client's calls and subscriptions promise when its connection ends. `cuts.rest.test.ts` runs each scenario once for each of its frames. */
 import type { CallKind, OutgoingRequest, SmaltiClient } from '@smalti/client/internal';
 import type { ObservedQuery } from '@smalti/collections/backend';
 import type { SmaltiError } from '@smalti/core';

@@ -339,7 +339,7 @@ class Comparison {
 }
 
 /**
- * These types are derived from the table of operations, which only the compiler can evaluate. `old-programs.test.ts` has the compiler
+ * These types are derived from the table of operations, which only the compiler can evaluate. `old-programs.rest.test.ts` has the compiler
  * compare them.
  */
 const OPERATION_TYPE_NAMES = new Set(['KvCommand', 'KvPlainCommand', 'KvQuery', 'KvStep', 'Sent']);

@@ -158,7 +158,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /is lost/,
     },
   }),
-  ...bugsFor('packages/backup/test/archived-log.test.ts', /leaves a path of the original alone/, {
+  ...bugsFor('packages/backup/test/archived-log.rest.test.ts', /leaves a path of the original alone/, {
     'stray-path-joined': {
       what: 'A short path joins a history, although only another history has its checkpoint',
       marks: { 'other-owners': '[]' },
@@ -307,7 +307,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /the last committed entry is not archived/,
     },
   }),
-  ...bugsFor('packages/backup/test/retention.test.ts', /a later manifest arrives without its packs/, {
+  ...bugsFor('packages/backup/test/retention.rest.test.ts', /a later manifest arrives without its packs/, {
     'late-manifest-kept': {
       what: 'A manifest without packs is kept as the last checkpoint of its day',
       marks: { 'has-packs': 'true' },

@@ -21,7 +21,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...bugsFor('packages/smalti/test/machine-life-cycle.test.ts', /hold the commands of many callers/, {
+  ...bugsFor('packages/smalti/test/machine-life-cycle.rest.test.ts', /hold the commands of many callers/, {
     'batch-left-open': {
       what: 'A batch stays open while the node yields to the event loop',
       marks: { 'batch-ends-before-yield': 'undefined' },

@@ -1,7 +1,7 @@
 import { type Bug, bugsFor } from '../bug.ts';
 import { simulate } from './simulate.ts';
 
-const REUSED_BUFFERS_TEST = 'tooling/integration-tests/test/catch-up/reused-buffers.test.ts';
+const REUSED_BUFFERS_TEST = 'tooling/integration-tests/test/catch-up/reused-buffers.rest.test.ts';
 
 /** Bugs in catch-up, and in changing the sync strategies of a running group. */
 export const CATCH_UP_BUGS: readonly Bug[] = [
@@ -104,7 +104,7 @@ export const CATCH_UP_BUGS: readonly Bug[] = [
     },
   ),
   ...bugsFor(
-    'packages/snapshot-sync/test/hazards.test.ts',
+    'packages/snapshot-sync/test/hazards.rest.test.ts',
     /that answer an older session late are not blamed by a session that asked another peer/,
     {
       'chunks-of-an-older-session': {

@@ -84,7 +84,7 @@ export const CHECKPOINT_BUGS: readonly Bug[] = [
       replace: '    for (const root of kept.slice(1)) {',
     },
   }),
-  ...bugsFor('packages/storage-chunks/test/collector.test.ts', /is committed at any step of a round/, {
+  ...bugsFor('packages/storage-chunks/test/collector.rest.test.ts', /is committed at any step of a round/, {
     'late-commit-is-swept': {
       what: 'A collection round does not mark the checkpoints that are committed during its mark phase',
       marks: { 'late-commits-paced': '[]', 'late-commits-are-marked': '[]' },
@@ -239,7 +239,7 @@ export const CHECKPOINT_BUGS: readonly Bug[] = [
     },
   ),
   ...bugsFor(
-    'packages/snapshot-sync/test/hazards.test.ts',
+    'packages/snapshot-sync/test/hazards.rest.test.ts',
     /that all pause at once are asked again with backoff, until the session continues/,
     {
       'asks-once-for-chunks': {

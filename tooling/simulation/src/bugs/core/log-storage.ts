@@ -50,7 +50,7 @@ export const LOG_STORAGE_BUGS: readonly Bug[] = [
     },
   ),
   ...bugsFor(
-    'packages/storage-wal/test/damage.test.ts',
+    'packages/storage-wal/test/damage.rest.test.ts',
     /stays in doubt across restarts until the engine clears the flag/,
     {
       'doubt-not-noted': {
@@ -62,7 +62,7 @@ export const LOG_STORAGE_BUGS: readonly Bug[] = [
     },
   ),
   ...bugsFor(
-    'packages/storage-wal/test/damage.test.ts',
+    'packages/storage-wal/test/damage.rest.test.ts',
     /is refused if a later batch of the same segment shows that the damaged one was synced/,
     {
       'damage-cut-as-torn': {

@@ -4,7 +4,7 @@ import { simulatePaged } from './simulate.ts';
 /** Paged seeds cost more than the others, and most of these bugs show in one of a few. */
 const MAX_SEEDS = 40;
 
-const FORMAT_SWITCH_TESTS = 'tooling/integration-tests/test/paging/format-switch.test.ts';
+const FORMAT_SWITCH_TESTS = 'tooling/integration-tests/test/paging/format-switch.rest.test.ts';
 
 const pagedSeedBugs = (...args: [RegExp, Parameters<typeof bugsFor>[2]]): Bug[] =>
   bugsFor(simulatePaged, ...args).map((bug) => ({ ...bug, maxSeeds: MAX_SEEDS }));
@@ -89,7 +89,7 @@ export const PAGING_BUGS: readonly Bug[] = [
     },
   }),
   ...bugsFor(
-    'tooling/integration-tests/test/paging/large-command.test.ts',
+    'tooling/integration-tests/test/paging/large-command.rest.test.ts',
     /only the node with the small heap/,
     {
       'caught-heap-stop': {
@@ -121,7 +121,7 @@ export const PAGING_BUGS: readonly Bug[] = [
       marks: { 'read-error-is-no-damage': 'true' },
     },
   }),
-  ...bugsFor('tooling/integration-tests/test/paging/repairs.test.ts', /only a dropped version is left/, {
+  ...bugsFor('tooling/integration-tests/test/paging/repairs.rest.test.ts', /only a dropped version is left/, {
     'fallback-to-dropped-version': {
       what: 'A start with a damaged checkpoint falls back to one of a dropped machine version',
       file: 'packages/raft/src/checkpoints/restore.ts',
@@ -129,25 +129,29 @@ export const PAGING_BUGS: readonly Bug[] = [
       replace: '',
     },
   }),
-  ...bugsFor('tooling/integration-tests/test/paging/interrupted-repairs.test.ts', /also mends a leaf/, {
+  ...bugsFor('tooling/integration-tests/test/paging/interrupted-repairs.rest.test.ts', /also mends a leaf/, {
     'mended-checkpoint-unverified': {
       what: 'A checkpoint that a replay has written again keeps its other corrupt chunks',
       marks: { 'mended-is-verified': 'false' },
     },
   }),
-  ...bugsFor('tooling/integration-tests/test/paging/paged-nodes.test.ts', /from before the gap in the log/, {
-    'repair-behind-the-log': {
-      what: 'A repair takes a checkpoint that the log does not continue',
-      marks: { 'repair-joins-log': 'term' },
+  ...bugsFor(
+    'tooling/integration-tests/test/paging/paged-nodes.rest.test.ts',
+    /from before the gap in the log/,
+    {
+      'repair-behind-the-log': {
+        what: 'A repair takes a checkpoint that the log does not continue',
+        marks: { 'repair-joins-log': 'term' },
+      },
     },
-  }),
-  ...bugsFor('tooling/integration-tests/test/paging/own-database.test.ts', /delays the vote/, {
+  ),
+  ...bugsFor('tooling/integration-tests/test/paging/own-database.rest.test.ts', /delays the vote/, {
     'vote-before-full-pass': {
       what: "A node votes for a root without comparing it with the machine's own data",
       marks: { 'check-before-vote': 'Number.NEGATIVE_INFINITY' },
     },
   }),
-  ...bugsFor('tooling/integration-tests/test/paging/lagging-member.test.ts', /comes online/, {
+  ...bugsFor('tooling/integration-tests/test/paging/lagging-member.rest.test.ts', /comes online/, {
     'lagging-member-only-replays': {
       what: 'A member that does not gain on its leader never fetches a checkpoint',
       marks: { 'lag-starts-fetch': 'false' },
