@@ -69,6 +69,8 @@ function takeStep(random: SimRandom, harness: EngineHarness): void {
   const peer = random.pick(['b', 'c', 'stranger']);
   const others = [
     () => harness.tick(),
+    () => harness.step({ type: 'transfer', to: null }),
+    () => harness.step({ type: 'unbonded', peer: key(peer) }),
     () => harness.step({ type: 'turn-end' }),
     () => harness.step({ type: 'read', id: random.below(6) }),
     () =>
@@ -96,4 +98,11 @@ it.each(seeds([1, 2], 200))('no sequence of messages violates an invariant, with
     }
   }
   expect([...roles].sort()).toEqual(['candidate', 'follower', 'leader', 'pre-candidate']);
+});
+
+it('entries that contradict the compacted log stop the node, like any that contradict a committed entry', () => {
+  const harness = new EngineHarness({ log: [1, 2, 2, 2], commit: 4, base: 4 });
+  expect(() => harness.receive('b', append(3, at(2, 1), [1, 1, 1, 3]))).toThrow(
+    'contradicts committed entry 4',
+  );
 });

@@ -94,7 +94,13 @@ function appendNewEntries(core: Core, { prev, entries }: Pick<Append, 'prev' | '
     if (entry.index <= log.last.index && /* mark: held-term */ log.termAt(entry.index) === entry.term)
       continue;
     const before = i === 0 ? prev : (entries[i - 1] as Entry);
-    if (/* mark: term-before-new */ log.termAt(before.index) !== before.term) return false;
+    if (/* mark: term-before-new */ log.termAt(before.index) !== before.term) {
+      assertMajorityKeptData(
+        before.index > Math.max(core.commit, log.base.index),
+        `the leader, ${core.leader}, contradicts committed entry ${before.index}`,
+      );
+      return false;
+    }
     if (entry.index <= log.last.index) stageTruncation(core, entry.index);
     stageEntries(core, entries.slice(i));
     break;

@@ -359,6 +359,7 @@ export function handleHeartbeatReply(core: Core, from: MemberKey, message: Heart
     const { probeIndex } = progress;
     if (probeIndex !== null && probeIndex === pendingHeartbeat.asked) {
       // The probe either arrived before this heartbeat and is waiting for the disk, or was lost and must be resent.
+      // The follower's figure only suggests where to go on, so an impossible one is limited to what is known.
       const received = Math.max(progress.match, Math.min(message.received, core.log.last.index));
       if (message.received >= probeIndex.end) streamFrom(progress, (received + 1) as Index);
       else progress.probeIndex = null;

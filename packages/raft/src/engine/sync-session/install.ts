@@ -28,7 +28,10 @@ export function installRefusal(core: Core, sessionNumber: number, anchor: Anchor
   if (busy !== null) return busy;
   const isKnown = session.anchors.some((known) => sameCursor(known.at, at) && known.root === root);
   if (!isKnown) return `the checkpoint at ${at.index} is not among those last announced`;
-  if (at.index > core.commit) return null;
+  if (at.index > core.commit) {
+    const isContradicted = at.index <= session.end.index && core.log.termAt(at.index) !== at.term;
+    return isContradicted ? `the checkpoint at ${at.index} contradicts an entry that was verified` : null;
+  }
   if (!session.isRepair)
     return `the checkpoint at ${at.index} is not ahead of this node's commit index, ${core.commit}`;
   return core.log.termAt(at.index) === at.term ? null : `the log starts after the checkpoint at ${at.index}`;
