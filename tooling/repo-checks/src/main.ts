@@ -1,5 +1,6 @@
 /** Runs the checks that need no build, for `pnpm lint`. The test command runs all of them. */
 import { checks } from './all.ts';
+import { checkCommentWidth, readFormattedSources } from './comment-width.ts';
 import { readAllDocuments } from './docs.ts';
 import { checkLinks, targetsIn } from './links.ts';
 import { checkManualSize } from './manual-size.ts';
@@ -11,6 +12,7 @@ const linkTargets = targetsIn(repositoryRoot);
 const documents = readAllDocuments(repositoryRoot);
 const violations = [
   ...Object.values(checks).flatMap((check) => check(repository)),
+  ...readFormattedSources(repositoryRoot).flatMap(checkCommentWidth),
   ...documents.flatMap((document) => checkLinks(document, linkTargets)),
   ...documents
     .filter(({ path }) => path === ARCHITECTURE_PAGE)

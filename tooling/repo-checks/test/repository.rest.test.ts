@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { oneIn, THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { checks } from '../src/all.ts';
+import { checkCommentWidth, readFormattedSources } from '../src/comment-width.ts';
 import { checkConsumer } from '../src/consumers.ts';
 import { checkCoreImports } from '../src/core-exports.ts';
 import { checkExcerpts } from '../src/doc-parts.ts';
@@ -18,6 +19,10 @@ const repository = readRepository();
 describe('this repository', () => {
   it.each(Object.keys(checks))('%s', (name) => {
     expect(checks[name]?.(repository).map(format)).toEqual([]);
+  });
+
+  it('has no comment that is wider than the code', () => {
+    expect(readFormattedSources(repositoryRoot).flatMap(checkCommentWidth).map(format)).toEqual([]);
   });
 
   it('is actually scanned', () => {
